@@ -7,7 +7,10 @@
  *
  * The loop bounds its input by time, whatever the kind of the input. Cores have
  * no clock. They divide long work into *steps* of the sizes below, and ask for
- * another turn after each. */
+ * another turn after each.
+ *
+ * Pipelined requests yield to other clients after 1 MB of responses. Deliveries
+ * wait while a reload or a recheck reviews the readers. */
 #ifndef BASE_STEP_H
 #define BASE_STEP_H
 

@@ -20,7 +20,15 @@
  * doubt if every holder responds, and this log has all that the linked peers
  * have received. If a holder was forgotten, or the log does not know its
  * holders, every member must respond.
- */
+ *
+ * Recording the holders costs one LMDB commit when a link opens or closes.
+ * After a failed write, the node stores that write's eager events before any of
+ * its spare origin, which keeps each connection's order.
+ *
+ * A forgotten holder that returns can have an unacknowledged event that no
+ * other node gets. Waiting for it would keep the node on two syncs for good.
+ * Events with three or more copies are never eager, because a peer that does
+ * not know spare origins would count such a copy twice. */
 #ifndef BASE_EVENT_ORDER_H
 #define BASE_EVENT_ORDER_H
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a log knows about a value that another node has
  * (cluster/replication/replication_stale.c). The numbers are on the wire, and
- * among the verdicts of several logs the highest counts. */
+ * among the verdicts of several logs the highest counts.
+ *
+ * A value that its node drops becomes a blank record. That is a removal with
+ * the value's own version, so it defeats no later write. */
 #ifndef BASE_EVENT_VALUE_VERDICT_H
 #define BASE_EVENT_VALUE_VERDICT_H
 

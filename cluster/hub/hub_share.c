@@ -12,7 +12,10 @@
  * The greeting is a MEMBERS frame. A peer must know the members before it
  * judges a GAP, so it also gets one at once. A release before 0.18 would take
  * that for the greeting, so its EVENTS and GAP wait for the greeting instead.
- */
+ *
+ * The rules are all stored keys except the progress and the parked events of
+ * sinks. A node needs the greeting of each linked peer to become ready, to
+ * check stale values and to raise its floor. */
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/larger.h"

@@ -9,6 +9,10 @@
  *
  * Plain memory; zeroed: empty.
  *
+ * Trusting whatever the live peers name would be simpler, but it would lose an
+ * issuer with its node, and revive withdrawn ones. The cost of one set is that
+ * a mistaken withdrawal affects all nodes.
+ *
  * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
  *
  * - Restoring another node's backup can withdraw an issuer, if only that node's

@@ -7,7 +7,11 @@
  *     what secretstream makes of at most SEALED_STREAM_CHUNK_BYTES_MAX bytes
  *
  * A chunk opens only where it stood when it was sealed: one that was changed,
- * left out, doubled or moved does not, nor does any after it. */
+ * left out, doubled or moved does not, nor does any after it.
+ *
+ * A stream starts from the handshake hash instead of libsodium's random header,
+ * which saves sending that header and keeps entropy out of the core. A test
+ * must therefore compare the stream with libsodium's. */
 #ifndef CLUSTER_LINK_SEALED_STREAM_H
 #define CLUSTER_LINK_SEALED_STREAM_H
 

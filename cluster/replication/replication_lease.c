@@ -13,7 +13,11 @@
  * that has the same links as this node, if all others respond. ASK and GRANT
  * carry a digest of the sender's links, and a new link carries no events and
  * confirms no copies until the other peers have responded to an ASK or are cut
- * off. After a pause, a node starts a round and asks for the digests again. */
+ * off. After a pause, a node starts a round and asks for the digests again.
+ *
+ * The peer that a round ends without counts among the `copies - 1` only if
+ * every member is linked. If all other members have responded, a round waits no
+ * longer for an unfit peer than for a silent one. */
 #include "cluster/replication/replication_state.h"
 
 #include "base/larger.h"

@@ -3,7 +3,10 @@
  * store, where resume_record_get() then finds it.
  *
  * It asks the first three members for the key. While a link is missing or
- * records are moving to new homes, it asks every peer. */
+ * records are moving to new homes, it asks every peer.
+ *
+ * If every node with a copy is frozen, the subscription's events wait for up to
+ * ten seconds. */
 #ifndef CLUSTER_RESUME_RESUME_LOOKUP_H
 #define CLUSTER_RESUME_RESUME_LOOKUP_H
 

@@ -16,7 +16,26 @@
  *     =   whole: who follows has these keys only as they once stood together,
  *         however many pieces of news that takes
  *
- * For any thread, by its guard. */
+ * For any thread, by its guard.
+ *
+ * These modules define the keys and their values, in which a *blob* is a 4-byte
+ * length and that many bytes:
+ *
+ * - Sinks: src/node/sink/sink_record
+ * - Erasures and earlier windows: erasure and floor in src/node/erasure
+ * - The catalog: src/config/catalog/resource
+ * - Confirmed events: src/node/delivery/confirm
+ * - Rechecks: src/node/auth/recheck_log
+ * - Downtimes: src/node/scope/downtime
+ * - Undeclared namespaces and upgrades: undeclared and rollout in
+ *   src/node/config
+ * - Sources: src/node/config/source_history, and source_digest and source_aged
+ *   in src/node/source
+ *
+ * Each write of the file ends with the key ".manifest" (storage/manifest.h).
+ *
+ * A release keeps and passes on keys that it does not know, and ignores extra
+ * fields at the end of a value, so new keys and fields need no new version. */
 #ifndef CLUSTER_SHARED_REGISTRY_H
 #define CLUSTER_SHARED_REGISTRY_H
 

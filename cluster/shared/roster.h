@@ -7,7 +7,10 @@
  * that the peer lacks when it opens, then what changes. So there is nothing to
  * merge, and the seats of a node go with it. Nothing is kept on disk.
  *
- * For any thread, by its guard. */
+ * For any thread, by its guard.
+ *
+ * The roster marks the watched channels that change, and a shard compares only
+ * those with what its watchers last saw. */
 #ifndef CLUSTER_SHARED_ROSTER_H
 #define CLUSTER_SHARED_ROSTER_H
 

@@ -5,7 +5,9 @@
  * key in hex. The key has about 130 random bits, so the hash needs no salt and
  * is not secret. The ID is the name of the key's resource in the catalog. An
  * older node preserves that name, and finds no key to accept in the resource.
- */
+ *
+ * The hash is BLAKE2b. `weir export` carries the ID to another cluster, unless
+ * the key is revoked. */
 #ifndef PROTO_AUTH_IMPORTED_KEY_H
 #define PROTO_AUTH_IMPORTED_KEY_H
 

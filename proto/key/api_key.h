@@ -5,7 +5,10 @@
  * The text is "weir1_" and base64url of a protobuf SignedKey{payload,
  * signature}; payload is a protobuf ApiKey (proto/key/keys.proto). The
  * signature (Ed25519) covers "weir api key 1\0" and the payload as it stands.
- */
+ *
+ * A warrant travels inside its keys, which makes them longer and costs another
+ * signature check. If the bounds were configured instead, a node that lacked
+ * them would treat the issuer as unbounded. */
 #ifndef PROTO_KEY_API_KEY_H
 #define PROTO_KEY_API_KEY_H
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Floors, which keep expired events from returning when a window grows, and the
  * marks by which the log finds expired events without reading all records. Only
- * the log thread calls these functions. */
+ * the log thread calls these functions.
+ *
+ * A namespace's age limit is a single place in the log, so idle channels cost
+ * nothing. */
 #ifndef STORAGE_INDEX_INDEX_WINDOW_H
 #define STORAGE_INDEX_INDEX_WINDOW_H
 

@@ -14,7 +14,10 @@
  * log, its first step is its correction, which does age the earlier marks.
  *
  * A plain value; a log's is under its known_lock. Only storage/log*.c include
- * this. */
+ * this.
+ *
+ * The times are marks in the log and not fields of its records, so a record is
+ * identical on every node. */
 #ifndef STORAGE_INDEX_LOG_TAKEN_H
 #define STORAGE_INDEX_LOG_TAKEN_H
 

@@ -12,7 +12,9 @@
  * record. A page of a replay ends there, and its reader gets a gap if the
  * record of losses (log_loss.h) says that its channels may have had events in
  * the range. When the earlier events have left the log, the low-water mark
- * takes the break over. */
+ * takes the break over.
+ *
+ * An origin's earlier events also stay readable before a peer's stand-in. */
 #ifndef STORAGE_LOG_LOG_BREAK_H
 #define STORAGE_LOG_LOG_BREAK_H
 

@@ -5,7 +5,10 @@
  * for the node's other files. If bytes_max does not fit then, the log trims to
  * a lower budget, and behaves like any full log.
  *
- * Only the log thread calls these functions. */
+ * Only the log thread calls these functions.
+ *
+ * An append that still finds no room fails before it writes anything. The next
+ * trim then deletes up to a quarter of the log, by the namespaces' shares. */
 #ifndef STORAGE_LOG_LOG_BUDGET_H
 #define STORAGE_LOG_LOG_BUDGET_H
 

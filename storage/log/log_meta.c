@@ -61,7 +61,12 @@
  *
  * "forgotten", "removed" and "gone" need no format number. If a release
  * deletes events without updating them, those events count as lost for all
- * channels. */
+ * channels.
+ *
+ * On opening, the node compares the stored place and sequences with those of
+ * its records, and takes the higher ones. If the last record is damaged, the
+ * clock prevents the reuse of its sequence. A batch that raises the format
+ * bypasses the journal. Format 1 has no "taken". */
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"

@@ -5,7 +5,12 @@
  * The file `retries` is a hash table of fixed size, created for the first such
  * key. It takes no memory and needs no loading. It is never synced, so it
  * outlives the process but perhaps not a power cut. A full bucket gives up its
- * oldest key. */
+ * oldest key.
+ *
+ * The table has 16,384 buckets, chosen by the key's hash, and holds about
+ * 300,000 keys. A bucket has 32 slots, each with four little-endian u64: the
+ * hash, the origin, the sequence and the expiry in Unix milliseconds. The file
+ * is not backed up or sent to peers. */
 #ifndef STORAGE_LOG_LOG_RETRIES_H
 #define STORAGE_LOG_LOG_RETRIES_H
 

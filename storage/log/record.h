@@ -17,7 +17,15 @@
  * the bytes that it lost. Its key is a u64, the key's digest.
  *
  * Integers are little-endian. doc/internals/log-format.md says the same for
- * people. */
+ * people.
+ *
+ * There are two special kinds of stand-in:
+ *
+ * - A blank one says that older events of its namespaces may still exist. It
+ *   replaces expired events, events that flooded a full log, or, with the name
+ *   _unread, records that an engine deleted.
+ * - One with the channel /_epoch begins an epoch of a partition. The epoch is
+ *   in bits 52 to 62 of the partition's sequences. */
 #ifndef STORAGE_LOG_RECORD_H
 #define STORAGE_LOG_RECORD_H
 

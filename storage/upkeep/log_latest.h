@@ -18,6 +18,14 @@
  * The sweep also packs the base, whose values then take two to three times
  * their bytes. An origin with values in the base cannot be forgotten.
  *
+ * A node that catches up deletes nothing for its age until it has its peers'
+ * catalog, which says which namespaces keep values.
+ *
+ * A damaged value is not trimmed, and snapshots report a `corrupt` gap while it
+ * exists. It is deleted (log.unrepaired) when it is known to be superseded. It
+ * is also deleted when the node has caught up with all live members, and has
+ * known of the damage for log.age_max, or for 25 seconds if that is longer.
+ *
  * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
  *
  * - A value is lost if every copy of it is damaged. The channel's readers can

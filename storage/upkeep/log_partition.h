@@ -7,7 +7,14 @@
  *
  * Vectors have room for LOG_PARTITIONS_MAX partitions beside the origins of
  * nodes. When that is used up, as after a new generation of a large source, the
- * events of retired partitions are deleted early. */
+ * events of retired partitions are deleted early.
+ *
+ * A sink gets a gap, whatever its channels are, if the log trims or forgets a
+ * partition that the sink has not read to its end. So does a sink that moves to
+ * a node that never had the partition.
+ *
+ * A stopping node does not wait for its peers to get a partition's events,
+ * because the engine still has them. */
 #ifndef STORAGE_UPKEEP_LOG_PARTITION_H
 #define STORAGE_UPKEEP_LOG_PARTITION_H
 

@@ -23,7 +23,10 @@
  * Each repair is one transaction, which moves the damaged bytes to the
  * database `damaged` under their old place. That database keeps the newest 4
  * MB for inspection until the next wipe. weir never reads it, and backups
- * omit it. */
+ * omit it.
+ *
+ * A verified copy overwrites a damaged record of the same length, unless that
+ * record is recognizably another event. */
 #ifndef STORAGE_UPKEEP_LOG_REPAIR_H
 #define STORAGE_UPKEEP_LOG_REPAIR_H
 

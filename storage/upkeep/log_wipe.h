@@ -12,7 +12,11 @@
  * between transactions. It changes no byte that LMDB reads, so a power cut
  * during a wipe loses nothing. It visits only the pages that were written or
  * freed since the last wipe (storage/log/log_residue.h). Only the log thread.
- */
+ *
+ * This module has to know LMDB's page layout, but the alternatives cost more. A
+ * compacted copy needs twice the space and stops writes. With an encryption key
+ * for each channel, single events could not be erased, and every read would
+ * have to decrypt. */
 #ifndef STORAGE_UPKEEP_LOG_WIPE_H
 #define STORAGE_UPKEEP_LOG_WIPE_H
 

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Describes the project that a file called template.* belongs to, so that the
- * node can choose its stack (src/config/migration/project.h). */
+ * node can choose its stack (src/config/migration/project.h).
+ *
+ * The name is the stack_name of the default environment in samconfig, or that
+ * of the directory. A template in .aws-sam/build belongs to the project
+ * above. */
 #ifndef CLI_APPLY_NAMING_H
 #define CLI_APPLY_NAMING_H
 

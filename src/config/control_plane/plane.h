@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The control plane of a node that runs: it answers SDKs and `weir apply`, puts
  * what the node's file says into the catalog, and makes of the catalog what the
- * server works with. Of the main thread, which may wait. */
+ * server works with. Of the main thread, which may wait.
+ *
+ * For an admin request, the main thread edits a draft of the catalog and
+ * compiles it. Unless the snapshot has a new error, it writes the change under
+ * one timestamp, syncs, and waits for the other copies. Shards write sinks and
+ * revocations themselves, and join this path at the sync. */
 #ifndef CONFIG_CONTROL_PLANE_PLANE_H
 #define CONFIG_CONTROL_PLANE_PLANE_H
 

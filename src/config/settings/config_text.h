@@ -14,7 +14,9 @@
  *
  * Written here because every complaint must name its line, and a library that
  * hands back a finished tree has forgotten it. What the names mean is for
- * src/config/settings. */
+ * src/config/settings.
+ *
+ * Debian 12 also does not package the UCL parser. */
 #ifndef CONFIG_SETTINGS_CONFIG_TEXT_H
 #define CONFIG_SETTINGS_CONFIG_TEXT_H
 

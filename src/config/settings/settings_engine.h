@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The engine sections of a node's file. No error quotes a password, a server or
  * the value of an option, since any of them may hold a secret. The errors of
- * the checks begin with the name of the setting that is wrong. */
+ * the checks begin with the name of the setting that is wrong.
+ *
+ * A node refuses a source whose engine its file lacks, and a reload that
+ * removes an engine in use. If it gets such a source from a peer, it serves the
+ * events, but cannot read from the engine or publish to it. */
 #ifndef CONFIG_SETTINGS_SETTINGS_ENGINE_H
 #define CONFIG_SETTINGS_SETTINGS_ENGINE_H
 

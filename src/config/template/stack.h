@@ -3,7 +3,10 @@
  * CloudFormation does: a resource is known by its logical id, changed where the
  * template has changed, replaced where its name has, and deleted when it is no
  * longer there; what others have done to it meanwhile is drift, which is told
- * and left alone. doc/openapi.yaml has the request and its response. */
+ * and left alone. doc/openapi.yaml has the request and its response.
+ *
+ * A resource that keeps its name but gets a new logical ID is reported as
+ * created and deleted, but keeps working. */
 #ifndef CONFIG_TEMPLATE_STACK_H
 #define CONFIG_TEMPLATE_STACK_H
 

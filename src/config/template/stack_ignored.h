@@ -1,6 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The resources of a template that weir does not create, and the values that
- * references to them get. Fails as template.h says. */
+ * references to them get. Fails as template.h says.
+ *
+ * These values are *placeholders*:
+ *
+ * - The Ref of a function, table or event bus is its declared name, or else its
+ *   logical ID.
+ * - An ARN, including a Ref that is one at AWS, has the usual shape and ends
+ *   with that name. A role or certificate has one only in outputs and
+ *   parameters.
+ * - A URL is https://placeholder.invalid.
+ * - Any other value is ID or ID.ATTRIBUTE.
+ *
+ * A placeholder that reaches a created resource causes a warning, also through
+ * imports and nested stacks. */
 #ifndef CONFIG_TEMPLATE_STACK_IGNORED_H
 #define CONFIG_TEMPLATE_STACK_IGNORED_H
 

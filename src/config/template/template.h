@@ -7,7 +7,27 @@
  * It is JSON, in which values stand on the lines that they have in the file
  * that people wrote. Work is bounded, whatever it says. All functions that
  * return bool leave a sentence in `why` with false: "FILE:LINE: LogicalId:
- * ...". */
+ * ...".
+ *
+ * Rules that doc/aws/templates.md leaves out:
+ *
+ * - The sections are Parameters, Mappings, Conditions, Resources, Outputs,
+ *   Description, Metadata, AWSTemplateFormatVersion, Transform and Globals. Of
+ *   SAM's Globals, only AutoPublishAlias has an effect.
+ * - A resource's attributes are Type, Properties, Condition, DependsOn,
+ *   Metadata, DeletionPolicy and UpdateReplacePolicy.
+ * - References to what SAM generates resolve, such as ServerlessRestApi, or
+ *   WorkerRole, WorkerUrl and Worker.Alias for a function Worker.
+ * - A parameter without a value or an unknown function is an error only if a
+ *   resource that weir creates needs the result. The ARN of a role or a
+ *   certificate is never needed.
+ * - Where a resource that weir creates uses an API key's ApiKeyId, Ref or Arn
+ *   in its properties, weir puts in an ID that is not secret.
+ * - The region, account and partition default to those of weir's ARNs.
+ *   AWS::StackId is an ARN that derives from the stack's name.
+ * - An export that was a placeholder (stack_ignored.h) may change while another
+ *   stack imports it.
+ * - src/cli/apply/yaml_json.h has the rules for YAML. */
 #ifndef CONFIG_TEMPLATE_TEMPLATE_H
 #define CONFIG_TEMPLATE_TEMPLATE_H
 

@@ -12,7 +12,12 @@
  * (log.crowded). Events of a node that was cut off for that long may then
  * fall below the floor. When the vector is full, a node accepts no events
  * from further origins (cluster.origins), and a node whose events no peer
- * accepts rejects every publish. */
+ * accepts rejects every publish.
+ *
+ * The log forgets an origin whose node has left, and of which it holds no event
+ * or value. Its vectors get a *floor* instead: a sequence up to which unlisted
+ * origins count as received. Each node has its own floor, and a node with
+ * values raises it only after it has caught up with all live members. */
 #ifndef IO_LOG_LOG_CROWD_H
 #define IO_LOG_LOG_CROWD_H
 

@@ -12,7 +12,10 @@
  * delay those acknowledgements by a whole sync.
  *
  * All functions but log_inbox_take() and what is said to be otherwise are for
- * any thread. */
+ * any thread.
+ *
+ * Commits have no fixed delay, because that would slow an idle node, and a busy
+ * one batches by itself. */
 #ifndef IO_LOG_LOG_INBOX_H
 #define IO_LOG_LOG_INBOX_H
 #include "src/io/os/mailbox.h"

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client's connection to the server: a stream whose buffers in the kernel are
- * bounded, and whose peer is watched (socket_watch.h). */
+ * bounded, and whose peer is watched (socket_watch.h).
+ *
+ * TCP_NOTSENT_LOWAT bounds the unsent bytes. A fixed SO_SNDBUF would also bound
+ * the bytes in flight: 64 KB at a round trip of 100 ms is only 0.6 MB/s. */
 #ifndef IO_NET_SOCKET_H
 #define IO_NET_SOCKET_H
 

@@ -2,7 +2,11 @@
 /* Notices that files have changed, by looking at them every few seconds: so it
  * also sees what stands behind symbolic links that are swapped, as Kubernetes
  * does, and what changes on a file system of another machine. Of its loop's
- * thread. */
+ * thread.
+ *
+ * inotify would miss both kinds of change. The certificate reloads
+ * independently of the configuration, so that a broken configuration cannot
+ * block a renewal. */
 #ifndef IO_OS_FILE_WATCH_H
 #define IO_OS_FILE_WATCH_H
 

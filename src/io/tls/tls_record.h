@@ -12,7 +12,10 @@
  * At startup and at each reload, the node tests this module with each enabled
  * cipher suite against the loaded OpenSSL. If that fails, OpenSSL frames the
  * records, as it always does for TLS 1.2, CCM and the maximum fragment length
- * extension. RecordPadding in openssl.cnf applies only to the handshake. */
+ * extension. RecordPadding in openssl.cnf applies only to the handshake.
+ *
+ * Kernel TLS would also release that state, but is often unavailable. OpenSSL's
+ * fixes to its own record layer do not apply to this one. */
 #ifndef IO_TLS_TLS_RECORD_H
 #define IO_TLS_TLS_RECORD_H
 

@@ -7,7 +7,11 @@
  *                             says whether it has signed in
  *
  * mode_jwt verifies them like any other token. Their providers belong to the
- * node, like access keys, so templates need no change. */
+ * node, like access keys, so templates need no change.
+ *
+ * The session name in a handler's `userArn` is that of the Lambda function or
+ * EC2 instance, or else "session". An identity pool's token names no account or
+ * role. */
 #ifndef NODE_AUTH_IAM_TOKEN_H
 #define NODE_AUTH_IAM_TOKEN_H
 

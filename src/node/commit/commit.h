@@ -9,7 +9,15 @@
  * log, up to a bound, so a busy node makes larger batches and not more of them.
  *
  * Pure: the log is behind a table of functions, time comes in with each call.
- * All calls come from the log thread. */
+ * All calls come from the log thread.
+ *
+ * With `durability = memory` a response leaves before its commit, and a crash
+ * must not reuse its sequence. So sequences are reserved on disk five seconds
+ * ahead, and the first publish after a pause waits for its commit.
+ *
+ * Such events are still synced, so a response can wait for the previous sync.
+ * MDB_NOSYNC would apply to the whole log, and a power failure could then
+ * damage other namespaces. */
 #ifndef NODE_COMMIT_COMMIT_H
 #define NODE_COMMIT_COMMIT_H
 

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The AWS services that a backend can call, and the node's settings for them
  * (doc/aws/aws-services.md). Credentials belong to the node and never enter the
- * catalog. */
+ * catalog.
+ *
+ * A resource's region is that of its ARN, awsRegion or signingRegion. Templates
+ * use us-east-1 as a placeholder, so a signature takes that region from a
+ * resource only if the resource has a real account. */
 #ifndef NODE_COMMON_AWS_H
 #define NODE_COMMON_AWS_H
 

@@ -25,7 +25,9 @@
  *   its clients away (drain.h). If a peer is fit, it also hands over its sinks.
  *
  * All nodes have the same log, so their disks tend to fill or hang together.
- * Then no peer is fit, and clients and sinks stay where they are. */
+ * Then no peer is fit, and clients and sinks stay where they are.
+ *
+ * A ping also tells the peers when the node exits because of its disk. */
 #ifndef NODE_COMMON_FITNESS_H
 #define NODE_COMMON_FITNESS_H
 

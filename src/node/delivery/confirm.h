@@ -12,7 +12,10 @@
  *
  * Each shard holds about 260,000 confirmations, each for a little longer than
  * the sink's delay. A stopping node hands its confirmations to its peers, which
- * need room for them too. */
+ * need room for them too.
+ *
+ * A sink looks its due events up with a survey (src/node/survey/survey.h). The
+ * confirmations of a stopping node travel in the registry. */
 #ifndef NODE_DELIVERY_CONFIRM_H
 #define NODE_DELIVERY_CONFIRM_H
 

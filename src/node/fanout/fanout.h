@@ -4,7 +4,11 @@
  *
  * A subscriber is either live or reads the log (replay.h), and changes from one
  * to the other at a place: so it gets nothing twice, and misses nothing without
- * being told. */
+ * being told.
+ *
+ * New events join a fan-out that is in progress. They would otherwise wait for
+ * all of its writes, and then for their own. The cost is that a shard that is
+ * nearly busy spends its spare time on more writes. */
 #ifndef NODE_FANOUT_FANOUT_H
 #define NODE_FANOUT_FANOUT_H
 

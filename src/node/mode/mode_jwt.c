@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* OPENID_CONNECT, AMAZON_COGNITO_USER_POOLS and the tokens of AWS_IAM: a JSON
  * Web Token, of the first provider that has its issuer and no objection. What
- * is cheap to refuse is refused before the signature is looked at. */
+ * is cheap to refuse is refused before the signature is looked at.
+ *
+ * A node accepts both of a user pool's issuers, cognito-idp and
+ * issuer-cognito-idp. It fetches keys only for a pool ID of the form
+ * REGION_ID. */
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/texts.h"

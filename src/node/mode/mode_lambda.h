@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AWS_LAMBDA: an authorizer is asked about a token, an operation and a channel,
  * and its verdict holds for those three. What it has let in is asked about
- * again when the verdict's time is over, and ends with a no. */
+ * again when the verdict's time is over, and ends with a no.
+ *
+ * That costs more calls, but a decision for the token alone would open every
+ * channel. */
 #ifndef NODE_MODE_MODE_LAMBDA_H
 #define NODE_MODE_MODE_LAMBDA_H
 

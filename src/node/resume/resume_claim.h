@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which record a subscribe continues, and under which key it writes its own. */
+/* Which record a subscribe continues, and under which key it writes its own.
+ *
+ * With `weir-resume` or the same id, a new subscription takes over the position
+ * even if the old connection is still open. If the new one ends first and the
+ * old one still responds to pings, the old one can be resumed again.
+ *
+ * A client that returns too late is logged as resume.lost until twice `resume`
+ * has passed, or `resume` plus a minute if that is more. After that it looks
+ * like a new client. */
 #ifndef NODE_RESUME_RESUME_CLAIM_H
 #define NODE_RESUME_RESUME_CLAIM_H
 

@@ -4,7 +4,9 @@
  * two clients would choose the same one and resume each other.
  *
  * This is an estimate from the text alone. tests/unit/test_resume_id.c has the
- * formats, and bounds how often a random id is not recognized. */
+ * formats, and bounds how often a random id is not recognized.
+ *
+ * An id of which only a small part is random is missed more often. */
 #ifndef NODE_RESUME_RESUME_ID_H
 #define NODE_RESUME_RESUME_ID_H
 

@@ -3,7 +3,10 @@
  * that the client has received all that was sent before the ping; a completed
  * write proves nothing, because a proxy may have taken the bytes.
  *
- * All functions but the first accept a client without a session. */
+ * All functions but the first accept a client without a session.
+ *
+ * A library discards the events that are on their way when it unsubscribes, so
+ * resume_after_unsubscribe can repeat events like a broken connection. */
 #ifndef NODE_RESUME_RESUME_SESSION_H
 #define NODE_RESUME_RESUME_SESSION_H
 

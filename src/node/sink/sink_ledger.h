@@ -9,7 +9,11 @@
  *
  * It keeps fewer than SINK_LEDGER_GAPS_MAX gaps when there are more than 64
  * origins. A gap that reaches back before the last restart, rewind or takeover
- * is unsure, because the earlier run may have delivered its events. */
+ * is unsure, because the earlier run may have delivered its events.
+ *
+ * `weir explain` derives its verdicts from this ledger and from the positions
+ * of subscriptions, so some are `unknown`. A record of each delivery would
+ * multiply the cost of a fan-out. */
 #ifndef NODE_SINK_SINK_LEDGER_H
 #define NODE_SINK_SINK_LEDGER_H
 
