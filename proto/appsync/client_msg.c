@@ -232,6 +232,13 @@ static bool is_foreign(struct msg_reading *r,
                : value->type != JSON_TRUE && value->type != JSON_FALSE;
 }
 
+/* The member's value, as it was written. */
+static struct bytes take_text(struct msg_reading *r, const struct json_pair *m)
+{
+    (void)json_skip(r->json, m->value);
+    return json_since(r->json, m->mark);
+}
+
 static void take_value(struct msg_reading *r,
                        enum member member,
                        const struct json_pair *m)
@@ -244,13 +251,10 @@ static void take_value(struct msg_reading *r,
         take_authorization(r, m->value);
         break;
     case MEMBER_PRESENCE:
-        (void)json_skip(r->json, m->value);
-        r->msg->presence = json_since(r->json, m->mark);
+        r->msg->presence = take_text(r, m);
         break;
     case MEMBER_FILTER:
-        (void)json_skip(r->json, m->value);
-        (void)replay_request_take_filter(json_since(r->json, m->mark),
-                                         &r->msg->stream);
+        (void)replay_request_take_filter(take_text(r, m), &r->msg->stream);
         break;
     case MEMBER_INTERVAL:
         replay_request_take_interval(m->value.raw, &r->msg->stream);
