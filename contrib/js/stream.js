@@ -8,14 +8,29 @@ const RETRY_MAX_MS = 15_000;
 const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
 const SILENCE_MS = 45_000; // a node sends something every 15 seconds
 const KEEPALIVE_MIN_MS = 14_500; // and its comments are at least so far apart
+const OVERDUE_MS = 17_000; // the longest silence that a woken page accepts
+const UNREAD_MS = 1500; // for a woken page to read what has already arrived
+const TICK_MS = 1000;
+const ASLEEP_MS = 10_000; // a tick that is so late shows that the device slept
 const OVERLAP_MS = 2000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
 const RELOAD_PAUSE_MIN_MS = 30_000;
 const RELOAD_PAUSE_MAX_MS = 900_000;
 // A proxy refuses the user or the request's size, and would do so again.
 const REFUSALS = [401, 403, 413, 414, 431];
+// The parameters that say where a stream starts.
+const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete', 'until',
+    'lastEventId'];
+// The swap styles and Turbo actions that change the parent of their target.
+const OUTSIDE_SWAPS = ['beforebegin', 'afterend', 'outerHTML', 'outerMorph',
+    'morph', 'morph:outerHTML', 'delete', 'before', 'after', 'replace', 'remove'];
+const MARK = 'weir-mark'; // see mark()
+const REMEMBERED_MAX = 1000; // events and marks, for each element
 
 /** @typedef {{type: string, data?: string, id?: string}} Message */
+
+/** @type {WeakMap<Event, string>} The same for each delivery of an event. */
+const eventKeys = new WeakMap();
 
 class StatusError extends Error {
     // Something else has responded in place of the server that was asked. That
@@ -73,15 +88,51 @@ function sleep(ms, signal) {
     });
 }
 
+/** @param {unknown} error */
+function retryAfter(error) {
+    return error instanceof StatusError ? Math.max(0, error.waitMs) : 0;
+}
+
 /**
  * @param {number} failures
  * @param {unknown} error
  */
 function backoff(failures, error) {
     const limit = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** failures);
-    const asked = error instanceof StatusError ? Math.max(0, error.waitMs) : 0;
 
-    return asked + limit * (0.25 + 0.75 * Math.random());
+    return retryAfter(error) + limit * (0.25 + 0.75 * Math.random());
+}
+
+/**
+ * Calls `wake` when the page may have missed something. Its argument says that
+ * the network may have changed, rather than that only the tab was hidden.
+ * @param {(moved: boolean) => void} wake
+ * @param {AbortSignal} signal
+ */
+function watchWaking(wake, signal) {
+    const look = () =>
+        ({wall: Date.now(), run: performance.now(), hidden: document.hidden});
+    let last = look();
+    // No event reports a sleep. Most systems stop performance.now() during one.
+    // On the others a tick is late, but so are those of any hidden tab.
+    const timer = setInterval(() => {
+        const before = last;
+
+        last = look();
+        if (last.wall - before.wall > ASLEEP_MS +
+            (before.hidden || last.hidden ? last.run - before.run : TICK_MS)) {
+            wake(true);
+        }
+    }, TICK_MS);
+
+    signal.addEventListener('abort', () => clearInterval(timer));
+    globalThis.addEventListener?.('online', () => wake(true), {signal});
+    document.addEventListener('visibilitychange', () => {
+        last.hidden = true;
+        if (!document.hidden) {
+            wake(false);
+        }
+    }, {signal});
 }
 
 /**
@@ -109,6 +160,11 @@ class Connection {
     eventTime = 0; // of the last delivered event, by the nodes' clocks
     liveAt = 0;
     renewAt = Infinity;
+    isolated = false; // its node cannot show new events
+    suspect = false; // the network may have changed since it last brought data
+    /** @type {AbortController | undefined} Ends the wait for a replacement. */
+    alarm;
+    #heardAt = Date.now(); // this clock also runs while the device sleeps
     // The node had sent what has been read, and nothing else, at this time or
     // later. The time of arrival says nothing, since the network may be slow.
     #sentAt = performance.now();
@@ -167,6 +223,30 @@ class Connection {
         this.renewAt = renewedAt + seconds * (400 + 100 * Math.random());
         this.#expiresAt = this.#sentAt + seconds * 1000;
         this.#reader = response.body?.getReader();
+        this.#heardAt = Date.now();
+    }
+
+    /**
+     * Ends the connection if the node's next comment does not come in time. If
+     * the network may have changed, it also asks for a replacement at once.
+     * @param {boolean} moved
+     */
+    async check(moved) {
+        const {signal} = this.request;
+
+        if (moved) {
+            this.suspect = true;
+            this.alarm?.abort();
+        }
+        await sleep(UNREAD_MS, signal);
+        const heardAt = this.#heardAt;
+
+        await sleep(Math.max(0, heardAt + OVERDUE_MS - Date.now()), signal);
+        if (this.#heardAt === heardAt) {
+            this.request.abort();
+        } else if (moved) {
+            this.suspect = false;
+        }
     }
 
     // Adds to `messages`, and returns false once the connection has ended.
@@ -186,6 +266,7 @@ class Connection {
         const text = this.#decoder.decode(chunk.value, {stream: true});
         const blocks = (this.#rest + text).split('\n\n');
 
+        this.#heardAt = Date.now();
         this.#rest = blocks.pop() ?? '';
         for (const block of blocks) {
             // Without `raw`, a node sends each field on one line.
@@ -220,6 +301,9 @@ class Connection {
             this.firstEvent ??= JSON.parse(data);
         } else if (type === 'end' && data?.includes('Token has expired')) {
             this.#advance(this.#expiresAt);
+        } else if (type === 'isolation' && data) {
+            this.isolated = JSON.parse(data).isolated;
+            this.alarm?.abort();
         }
         this.messages.push(message);
     }
@@ -266,6 +350,12 @@ export class WeirEventSource extends EventTarget {
     #renewUrl;
     #renewedAt = 0;
     #renewAt = Infinity;
+    #failures = 0;
+    #isolated = false; // as the listeners were last told
+    /** @type {Connection | undefined} The one that delivers, or is opening. */
+    #connection;
+    /** @type {AbortController | undefined} Ends the wait for the next try. */
+    #pause;
     #worked = false; // a stream has been open
     #life = new AbortController(); // until close()
     #visit = new AbortController(); // until the page is left
@@ -297,6 +387,7 @@ export class WeirEventSource extends EventTarget {
             ['raw', 'name', 'batch'].forEach((name) => query.delete(name));
         }
         query.set('progress', 'true');
+        query.set('failover', 'true');
         this.lastEventId = query.get('lastEventId') ?? '';
 
         this.addEventListener('open', (event) => this.onopen?.(event));
@@ -332,13 +423,17 @@ export class WeirEventSource extends EventTarget {
         const {signal} = this.#visit;
         let renew = true;
 
-        for (let failures = 0; !signal.aborted; failures++) {
+        if (globalThis.document && !signal.aborted) {
+            watchWaking((moved) => this.#wake(moved), signal);
+        }
+        for (this.#failures = 0; !signal.aborted;) {
             const connection = new Connection(signal);
             let error;
 
+            this.#connection = connection;
             try {
                 if (renew) {
-                    await this.#renew(signal, true);
+                    await this.#renew(connection.request.signal, true);
                 } else if (performance.now() > this.#renewAt) {
                     this.#checkLogin();
                 }
@@ -349,7 +444,7 @@ export class WeirEventSource extends EventTarget {
                 this.#worked = true;
                 await this.#follow(connection, signal);
                 if (performance.now() - openedAt > STABLE_MS) {
-                    failures = 0;
+                    this.#failures = 0;
                 }
             } catch (caught) {
                 error = caught;
@@ -362,10 +457,31 @@ export class WeirEventSource extends EventTarget {
                 [401, 403].includes(error.status)) {
                 renew = true;
             } else if (!this.#failIfFinal(error)) {
+                const pause = this.#pause = childOf(signal);
+
                 this.readyState = this.CONNECTING;
                 this.#report(error);
-                await sleep(backoff(failures, error), signal);
+                await sleep(retryAfter(error), signal);
+                await sleep(backoff(this.#failures++, null), pause.signal);
+                pause.abort();
             }
+        }
+    }
+
+    /** @param {boolean} moved Whether the network may have changed. */
+    #wake(moved) {
+        if (this.readyState === this.OPEN) {
+            for (let it = this.#connection; it; it = it.next) {
+                it.check(moved);
+            }
+            return;
+        }
+        this.#failures = 0;
+        this.#pause?.abort();
+        if (moved) {
+            this.#connection?.request.abort();
+        } else {
+            this.#connection?.check(false);
         }
     }
 
@@ -412,10 +528,16 @@ export class WeirEventSource extends EventTarget {
         this.dispatchEvent(new Event('renew'));
     }
 
-    /** @param {Connection} connection */
-    #open(connection) {
+    /**
+     * @param {Connection} connection
+     * @param {boolean} [avoid] Whether an isolated node should refuse it.
+     */
+    #open(connection, avoid = false) {
         const url = new URL(this.#request);
 
+        if (avoid) {
+            url.searchParams.set('avoid', 'isolated');
+        }
         if (this.lastEventId) {
             url.searchParams.set('lastEventId', this.lastEventId);
         }
@@ -439,8 +561,13 @@ export class WeirEventSource extends EventTarget {
         this.readyState = this.OPEN;
         this.dispatchEvent(new Event('open'));
         for (; connection; connection = connection.next) {
+            this.#connection = connection;
             this.#renewAt = connection.renewAt;
             this.#replace(connection, signal);
+            if (this.#isolated && !connection.isolated && !signal.aborted) {
+                this.#deliver({type: 'isolation', data: '{"isolated":false}'},
+                    connection);
+            }
             do {
                 for (const message of connection.messages.splice(0)) {
                     if (!signal.aborted) {
@@ -448,69 +575,127 @@ export class WeirEventSource extends EventTarget {
                     }
                 }
             } while (connection.isNeeded(this.#delivered) &&
+                !(connection.isolated && connection.next) &&
                 await connection.read());
             connection.request.abort();
             this.#overlapping = false;
-            if (!connection.isNeeded(this.#delivered)) {
+            // An isolated node sends comments, but not the events of a gap.
+            if (!connection.isolated && !connection.isNeeded(this.#delivered)) {
                 connection.next?.openingGaps.forEach((gap) => delete gap.data);
             }
         }
     }
 
     /**
-     * Opens the next connection before the token of `old` expires. Without
-     * history it starts with a gap for the time that it took to connect. Those
-     * events come on `old`, which therefore stays until it has brought them.
-     * If it ends before that is certain, the page gets the gap.
+     * Replaces `old` before its token expires, while its node is isolated, and
+     * when it may be dead. It stays open meanwhile, since it may be the best.
      * @param {Connection} old
      * @param {AbortSignal} signal
      */
     async #replace(old, signal) {
         const ended = old.request.signal;
+        const startedAt = performance.now();
+        const isUrgent = () => old.isolated || old.suspect;
+        const rest = async (/** @type {number} */ ms) => {
+            old.alarm = childOf(ended);
+            await sleep(ms, old.alarm.signal);
+            old.alarm.abort();
+        };
+        let renewAt = this.#renewUrl
+            ? Math.max(old.renewAt, startedAt + RETRY_MIN_MS) : Infinity;
+        let renewed = false; // by the last try
 
-        if (!this.#renewUrl || old.renewAt === Infinity) {
-            return;
-        }
-        await sleep(
-            Math.max(RETRY_MIN_MS, old.renewAt - performance.now()), ended);
-        for (let failures = 0; !ended.aborted; failures++) {
-            const next = new Connection(signal, true);
-            const cancel = () => next.request.abort();
-
-            ended.addEventListener('abort', cancel);
+        for (let failures = 0; !ended.aborted && !old.next;) {
+            if (!isUrgent() && performance.now() < renewAt) {
+                failures = 0;
+                await rest(renewAt - performance.now());
+                continue;
+            }
+            if (old.isolated && failures === 0) {
+                // All of the node's readers get the message at the same time.
+                await rest(backoff(++failures, null));
+                continue;
+            }
+            // An outage of the application must not prevent a move.
+            renewed = performance.now() >= renewAt && !(renewed && isUrgent());
             try {
-                await this.#renew(ended);
-                if (this.#request.searchParams.has('batch')) {
-                    cancel(); // batches cannot be matched by identifier
+                if (renewed) {
+                    await this.#renew(ended);
+                }
+                if (renewed && this.#request.searchParams.has('batch')) {
+                    renewAt = Infinity; // see #overlap()
+                    continue;
+                }
+                // A new connection may still have to repeat some of them.
+                if (renewed || performance.now() - startedAt > STABLE_MS) {
+                    this.#delivered.clear();
+                }
+                // Any node is better than a token that expires.
+                await this.#overlap(old, signal, old.isolated && !renewed);
+            } catch (error) {
+                if (ended.aborted) {
                     return;
                 }
-                this.#delivered.clear();
-                this.#overlapping = true;
-                await this.#open(next);
-                while (!next.liveAt) {
-                    if (!await next.read()) {
-                        throw new Error('The connection has ended');
-                    }
-                }
-                ended.removeEventListener('abort', cancel);
-                old.next = next;
-                if (!old.isNeeded(this.#delivered)) {
-                    old.request.abort();
-                }
-                while (!ended.aborted && !next.firstEvent) {
-                    if (!await next.read()) {
-                        break;
-                    }
-                }
-                return;
-            } catch (error) {
-                cancel();
-                ended.removeEventListener('abort', cancel);
-                if (!ended.aborted) {
-                    this.#overlapping = false;
+                this.#overlapping = false;
+                if (this.#renewUrl && !renewed &&
+                    error instanceof StatusError &&
+                    [401, 403].includes(error.status)) {
+                    renewAt = 0;
+                } else if (renewed || old.isolated) {
                     this.#failIfFinal(error);
                 }
-                await sleep(backoff(failures, error), ended);
+                await sleep(retryAfter(error), ended);
+                await rest(backoff(failures++, null));
+            }
+        }
+    }
+
+    /**
+     * Opens `old.next`. Without history it starts with a gap for the time that
+     * it took to connect. Those events come on `old`, which therefore stays
+     * until it has brought them. If it ends before that is certain, the page
+     * gets the gap.
+     * @param {Connection} old
+     * @param {AbortSignal} signal
+     * @param {boolean} avoid Whether to refuse an isolated node.
+     */
+    async #overlap(old, signal, avoid) {
+        const ended = old.request.signal;
+        const next = new Connection(signal, true);
+        const cancel = () => next.request.abort();
+        const batches = this.#request.searchParams.has('batch');
+        const cursor = this.lastEventId;
+
+        ended.throwIfAborted();
+        ended.addEventListener('abort', cancel);
+        try {
+            this.#overlapping = true;
+            await this.#open(next, avoid);
+            while (!next.liveAt) {
+                if (!await next.read()) {
+                    throw new Error('The connection has ended');
+                }
+            }
+            if (avoid && next.isolated) {
+                throw new Error('The node is isolated');
+            }
+            // Batches cannot be matched by identifier.
+            if (batches && this.lastEventId !== cursor) {
+                throw new Error('The old connection has continued');
+            }
+        } catch (error) {
+            cancel();
+            throw error;
+        } finally {
+            ended.removeEventListener('abort', cancel);
+        }
+        old.next = next;
+        if (batches || old.isolated || !old.isNeeded(this.#delivered)) {
+            old.request.abort();
+        }
+        while (!ended.aborted && !next.firstEvent) {
+            if (!await next.read()) {
+                break;
             }
         }
     }
@@ -524,9 +709,15 @@ export class WeirEventSource extends EventTarget {
         if (data === undefined) {
             return;
         }
-        if (type === 'message') {
+        let key = data;
+
+        if (type === 'isolation') {
+            this.#isolated = JSON.parse(data).isolated;
+        } else if (type === 'message') {
             const {channel, event, identifier, time} = JSON.parse(data);
 
+            // The removal of a value can have that value's identifier.
+            key = `${identifier} ${time} ${event === null}`;
             connection.eventTime = Date.parse(time);
             if (this.#delivered.delete(identifier)) {
                 return;
@@ -543,9 +734,12 @@ export class WeirEventSource extends EventTarget {
                         data.lastIndexOf(',"time":'));
             }
         }
-        this.dispatchEvent(new MessageEvent(type, {
+        const message = new MessageEvent(type, {
             data, lastEventId: this.lastEventId, origin: this.#request.origin,
-        }));
+        });
+
+        eventKeys.set(message, key);
+        this.dispatchEvent(message);
     }
 
     /** @param {unknown} error */
@@ -646,61 +840,159 @@ async function reload(cause, signal) {
 }
 
 /**
+ * Marks an element whose content an event changes. A morph removes the mark,
+ * since the server's HTML lacks it, unless it leaves that element alone. This
+ * needs no knowledge of the library that morphs.
+ * @param {Element} element
+ */
+function mark(element) {
+    element.toggleAttribute(MARK, true);
+    return /** @type {Attr} */ (element.getAttributeNode(MARK));
+}
+
+/**
+ * @param {Element} target
+ * @param {string} swap A swap style, or the action of a Turbo Stream.
+ */
+function markSwap(target, swap) {
+    const outside = OUTSIDE_SWAPS.includes(swap.split(' ')[0]);
+
+    return mark(outside && target.parentElement || target);
+}
+
+/** @param {Iterable<Attr>} marks */
+function areIntact(marks) {
+    return [...marks].every((it) => it.ownerElement?.isConnected);
+}
+
+/**
+ * Returns `src` without the named parameters.
+ * @param {string} src
+ * @param {string[]} names
+ */
+function without(src, names) {
+    const url = new URL(src, document.baseURI);
+
+    names.forEach((name) => url.searchParams.delete(name));
+    return url.href;
+}
+
+/** @type {Set<string>} */
+const warnings = new Set();
+
+/** @param {string} text */
+function warnOnce(text) {
+    if (!warnings.has(text)) {
+        warnings.add(text);
+        console.warn(`weir-stream: ${text}`);
+    }
+}
+
+/** @type {any} htmx 1 gives its swap function only to extensions. */
+let htmx1;
+
+/**
  * @param {string} html
  * @param {Element} target
  * @param {string} swap
  * @param {Element} source
+ * @returns {Promise<void> | void}
  */
 function render(html, target, swap, source) {
-    const {htmx, Turbo} =
-        /** @type {{htmx?: any, Turbo?: any}} */ (globalThis);
+    const {htmx} = /** @type {{htmx?: any}} */ (globalThis);
 
+    if (htmx?.version?.startsWith('1.') && !htmx1) {
+        htmx.defineExtension('weir-stream',
+            {init: (/** @type {unknown} */ api) => htmx1 = api});
+    }
     if (swap === 'textContent') {
         target.textContent = html; // htmx 4 would parse it
-    } else if (Turbo && /^\s*<turbo-stream[\s>]/.test(html)) {
-        Turbo.renderStreamMessage(html);
-    } else if (htmx?.version.startsWith('2.')) {
+    } else if (htmx?.version?.startsWith('2.')) {
         htmx.swap(target, html, {swapStyle: swap, settleDelay: 0},
             {contextElement: source});
-    } else if (htmx) {
-        htmx.swap({text: html, target, swap, sourceElement: source});
-    } else if (['innerHTML', 'outerHTML'].includes(swap)) {
-        Object.assign(target, {[swap]: html});
-    } else if (swap !== 'none') {
-        target.insertAdjacentHTML(/** @type {InsertPosition} */ (swap), html);
+    } else if (htmx?.swap) {
+        return htmx.swap({text: html, target, swap, sourceElement: source});
+    } else if (htmx1?.selectAndSwap) {
+        const settling = htmx1.makeSettleInfo(target);
+
+        htmx1.selectAndSwap(swap, target, source, html, settling);
+        htmx1.settleImmediately(settling.tasks);
+    } else {
+        if (/<[^<>]*\s(data-)?hx-[\w:-]+=/.test(html)) {
+            warnOnce('the hx- attributes of events need htmx 1.9 or later in ' +
+                'window.htmx. After an import, add `window.htmx = htmx`');
+        }
+        if (['innerHTML', 'outerHTML'].includes(swap)) {
+            Object.assign(target, {[swap]: html});
+        } else if (swap !== 'none') {
+            target.insertAdjacentHTML(
+                /** @type {InsertPosition} */ (swap), html);
+        }
     }
 }
 
 // A server that imports this module has no HTMLElement.
 class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
-    static observedAttributes = ['src', 'state'];
+    static observedAttributes = ['src', 'state', MARK];
     /** @type {WeirEventSource | undefined} */
     #source;
+    /** @type {WeirEventSource | undefined} See #restartIfValues(). */
+    #probe;
     /** @type {Map<string, AbortController>} Those that wait, by cause. */
     #reloads = new Map();
-    #state = ''; // the last one other than `stale`
+    #state = ''; // of the stream
+    #stale = false;
+    #broken = false; // the page cannot show events
+    /** @type {MutationObserver | undefined} While the target is missing. */
+    #targetWatch;
     #src = '';
+    /** @type {string | null} */
+    #renew = null;
     #cursor = '';
     #restarts = 0;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #restartTimer;
+    #morphed = false; // and #update() has not yet run
+    #rewinds = 0;
+    #changed = false; // an event has come since the start from `src`
+    #values = false; // the stream is known to have latest values
+    #reopening = false; // the listeners take the stream for open
+    /** @type {Set<Attr>} Those of all events. */
+    #marks = new Set();
+    /** @type {Map<string, Attr[][]>} The marks of each part of an event. */
+    #shown = new Map();
+    /** @type {Map<string, Attr[][]>} Those that may come again. */
+    #repeats = new Map();
 
     connectedCallback() {
-        this.#start();
+        if (!this.#source || !this.#morphed &&
+            this.getAttribute('src') !== this.#src) {
+            this.#forget();
+            this.#start();
+        } else {
+            this.#start(this.#cursor, this.#src); // it was only moved
+            queueMicrotask(() => this.#update());
+        }
     }
 
-    attributeChangedCallback() {
-        if (this.#source && this.isConnected &&
-            this.getAttribute('src') !== this.#src) {
-            this.#start();
-        } else if (this.#source && !this.hasAttribute('state')) {
-            this.#setState(this.#state); // a morph has removed it
+    /**
+     * @param {string} name
+     * @param {string | null} _old
+     * @param {string | null} value
+     */
+    attributeChangedCallback(name, _old, value) {
+        if (this.#source && (name === 'src' || value === null)) {
+            this.#morphed ||= name === MARK;
+            // A morph changes the attributes first, and then the content.
+            queueMicrotask(() => this.#update());
         }
     }
 
     disconnectedCallback() {
         this.#cursor = this.#source?.lastEventId ?? '';
         this.#source?.close();
+        this.#probe?.close();
+        this.#targetWatch?.disconnect();
         clearTimeout(this.#restartTimer);
         // An element that was only moved still needs its reload.
         queueMicrotask(() => {
@@ -711,15 +1003,100 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         removeEventListener('pagehide', this.#hide);
     }
 
-    #start() {
+    #update() {
+        const morphed = this.#morphed;
+
+        if (!this.isConnected) {
+            return;
+        }
+        this.#morphed = false;
+        this.#stale &&= morphed || this.hasAttribute('state');
+        if (morphed) {
+            this.#followMorph();
+        } else if ((this.getAttribute('src') ?? '') !== this.#src) {
+            this.#forget();
+            this.#start();
+        }
+        mark(this);
+        this.#keepOutOfSnapshots();
+        this.#showState();
+    }
+
+    // A morph has put the server's HTML into the page. The element continues as
+    // in a new page, unless everything that it has shown is still there.
+    #followMorph() {
         const src = this.getAttribute('src') ?? '';
+        const differs = (/** @type {string[]} */ ...ignored) =>
+            without(src, ignored) !== without(this.#src, ignored);
+        const sameUser = this.getAttribute('renew') === this.#renew;
+        const intact = this.#marks.size > 0 && areIntact(this.#marks);
+        const query = new URL(src, document.baseURI).searchParams;
+        const cursor = this.#source?.lastEventId;
+
+        this.#stale &&= intact;
+        if (!sameUser || differs('token', ...STARTS)) {
+            this.#forget();
+            this.#start();
+        } else if (intact && cursor && differs(...STARTS)) {
+            this.#start(cursor); // with the new token
+        } else if (intact && !differs(...STARTS)) {
+            this.#src = src;
+        } else if (differs()) {
+            this.#rewind();
+        } else if (!this.#changed || query.get('last') === '0') {
+            this.#src = src;
+        } else if (this.#values || STARTS.some((name) => query.has(name))) {
+            this.#rewind();
+        } else {
+            this.#restartIfValues();
+        }
+    }
+
+    // Starts from `src` again, and remembers what that may repeat.
+    #rewind() {
+        // A listener that morphs after `weir:open` must not cause a loop.
+        const reopening = this.#reopening || this.#state === 'open';
+
+        this.#rewinds++;
+        this.#repeats = new Map(this.#shown);
+        this.#start();
+        this.#reopening = reopening;
+    }
+
+    // Without a start in `src`, only latest values come again, and a new
+    // connection would lose other events. Values are those that precede `live`.
+    #restartIfValues() {
+        const url = new URL(without(this.#src, ['presence', 'batch', 'raw']));
+
+        url.searchParams.set('live', 'true');
+        this.#probe?.close();
+        const probe = this.#probe =
+            new WeirEventSource(url, {withCredentials: Boolean(this.#renew)});
+
+        this.#changed = false;
+        probe.addEventListener('live', () => probe.close());
+        probe.addEventListener('message', () => {
+            this.#values = true;
+            this.#rewind();
+        });
+    }
+
+    #forget() {
+        this.#values = false;
+        this.#marks.clear();
+        this.#shown.clear();
+        this.#repeats.clear();
+    }
+
+    #start(cursor = '', src = this.getAttribute('src') ?? '') {
         const renew = this.getAttribute('renew') ?? undefined;
         const url = new URL(src, document.baseURI);
 
-        // An element that was only moved continues where it was.
         this.disconnectedCallback();
-        if (src === this.#src && this.#cursor) {
-            url.searchParams.set('lastEventId', this.#cursor);
+        if (cursor) {
+            url.searchParams.set('lastEventId', cursor);
+        } else {
+            this.#changed = false;
         }
         // This may be a stored copy of a page from before a logout.
         if (!this.#src &&
@@ -733,6 +1110,10 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
         this.#source = source;
         this.#src = src;
+        this.#renew = renew ?? null;
+        this.#reopening = false;
+        mark(this);
+        this.#markTarget();
         this.#setState('connecting');
         this.#keepOutOfSnapshots();
         addEventListener('pagehide', this.#hide);
@@ -740,7 +1121,12 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
             () => this.style.removeProperty('visibility'));
         source.addEventListener('open', () => this.#opened());
         source.addEventListener('message', (event) => this.#show(event));
-        source.addEventListener('gap', () => this.#giveUp('gap', 'stale', {}));
+        source.addEventListener('gap', (event) => this.#missed(event));
+        source.addEventListener('isolation', (event) => {
+            const {data} = /** @type {MessageEvent<string>} */ (event);
+
+            this.#setState(JSON.parse(data).isolated ? 'connecting' : 'open');
+        });
         source.addEventListener('error', (event) => this.#interrupted(event));
     }
 
@@ -764,12 +1150,24 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     /** @param {string} state */
     #setState(state) {
-        if (state !== 'stale') {
-            this.#state = state;
+        this.#state = state;
+        this.#stale &&= state !== 'failed';
+        this.#showState();
+    }
+
+    /** @param {boolean} broken */
+    #setBroken(broken) {
+        if (broken !== this.#broken) {
+            this.#broken = broken;
+            this.#showState();
         }
-        if (this.getAttribute('state') !== 'stale' || state === 'failed') {
-            this.setAttribute('state', state);
-        }
+    }
+
+    #showState() {
+        const state = this.#stale ? 'stale'
+            : this.#broken && this.#state === 'open' ? 'failed' : this.#state;
+
+        this.setAttribute('state', state);
     }
 
     /**
@@ -783,24 +1181,219 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #opened() {
-        this.#setState('open');
-        this.#tell('open', {});
+        this.#state = 'open';
+        this.#findTarget();
+        this.#showState();
+        if (!this.#reopening) {
+            this.#tell('open', {});
+        }
+        this.#reopening = false;
+    }
+
+    #target() {
+        const selector = this.getAttribute('target');
+
+        try {
+            return selector ? document.querySelector(selector) : this;
+        } catch {
+            return null; // the selector is malformed
+        }
+    }
+
+    #swap() {
+        return this.getAttribute('swap') ?? 'beforeend';
+    }
+
+    // A morph may skip the target before the first event has come.
+    #markTarget() {
+        const target = this.hasAttribute('target') && this.#target();
+
+        if (target) {
+            this.#addMarks([markSwap(target, this.#swap())]);
+        }
+    }
+
+    // Reports a missing target, until the page has it.
+    #findTarget() {
+        const target = this.#target();
+
+        this.#targetWatch?.disconnect();
+        if (!target) {
+            console.error(
+                `weir-stream: no target matches ${this.getAttribute('target')}`);
+            this.#setBroken(true);
+            this.#targetWatch = new MutationObserver(() => {
+                if (this.#target()) {
+                    this.#findTarget();
+                }
+            });
+            this.#targetWatch.observe(document,
+                {childList: true, subtree: true, attributeFilter: ['id']});
+        } else if (this.#targetWatch) {
+            this.#targetWatch = undefined;
+            this.#setBroken(false);
+        }
+        return target;
+    }
+
+    /** @param {Attr[]} marks */
+    #addMarks(marks) {
+        marks.forEach((it) => this.#marks.add(it));
+        if (this.#marks.size > REMEMBERED_MAX) {
+            this.#marks = new Set([mark(this)]); // which no morph leaves intact
+        }
+        return marks;
+    }
+
+    /**
+     * Records an event or a gap. `earlier` is set if it is a repeat.
+     * @param {Event} event
+     */
+    #remember(event) {
+        const key = eventKeys.get(event) ?? '';
+        const earlier = this.#repeats.get(key);
+        /** @type {Attr[][]} */
+        const parts = [...earlier ?? []];
+
+        this.#repeats.delete(key);
+        this.#shown.delete(key);
+        this.#shown.set(key, parts);
+        if (this.#shown.size > REMEMBERED_MAX) {
+            this.#shown.delete(this.#shown.keys().next().value ?? '');
+        }
+        return {earlier, parts};
     }
 
     /** @param {Event} event */
     #show(event) {
         const {data} = /** @type {MessageEvent<string>} */ (event);
-        const selector = this.getAttribute('target');
-        const target = selector ? document.querySelector(selector) : this;
+        const {earlier, parts} = this.#remember(event);
 
+        this.#changed = true;
         this.#keepOutOfSnapshots();
-        if (!this.#tell('message', {data})) {
+        // Listeners hear of an event once. It has no parts if one canceled it.
+        if (earlier ? parts.length === 0 : !this.#tell('message', {data})) {
             return;
         }
-        if (!target) {
-            throw new Error(`weir-stream: no target matches ${selector}`);
+        const target = this.#findTarget();
+        const fail = (/** @type {unknown} */ error) => {
+            console.error('weir-stream: cannot show an event:', error);
+            this.#setBroken(true);
+        };
+
+        try {
+            if (target) {
+                const rendering = this.#render(data, target, parts);
+
+                this.#setBroken(false);
+                rendering?.catch(fail);
+            }
+        } catch (error) {
+            fail(error);
         }
-        render(data, target, this.getAttribute('swap') ?? 'beforeend', this);
+    }
+
+    /**
+     * Renders the parts of an event that the page does not have.
+     * @param {string} html
+     * @param {Element} target
+     * @param {Attr[][]} parts
+     */
+    #render(html, target, parts) {
+        const swap = this.#swap();
+
+        if (swap !== 'textContent' && /^\s*<turbo-stream[\s>]/.test(html)) {
+            return this.#renderTurbo(html, target, parts);
+        }
+        if (parts[0] && areIntact(parts[0])) {
+            return undefined;
+        }
+        // Only htmx knows where out-of-band content goes.
+        parts[0] = this.#addMarks(swap !== 'none' ? [markSwap(target, swap)]
+            : /hx-swap-oob|<hx-partial/.test(html) ? [mark(this)] : []);
+        return render(html, target, swap, this);
+    }
+
+    /**
+     * Each <turbo-stream> is a part. One without a target, such as `refresh`,
+     * has no marks, so it never runs twice.
+     * @param {string} html
+     * @param {Element} target
+     * @param {Attr[][]} parts
+     */
+    #renderTurbo(html, target, parts) {
+        const {Turbo} = /** @type {{Turbo?: any}} */ (globalThis);
+        const rewinds = this.#rewinds;
+        let index = 0;
+        const prepare = (/** @type {any} */ event) => {
+            const {target: stream, detail} = event;
+            const perform = detail?.render;
+            const part = index++;
+
+            if (parts[part] && areIntact(parts[part])) {
+                event.preventDefault();
+                return;
+            }
+            const marks = parts[part] = this.#markTurboTargets(stream);
+
+            // Turbo waits for the next frame, and a morph may come first.
+            if (perform) {
+                detail.render = (/** @type {Element} */ it) =>
+                    (rewinds === this.#rewinds || areIntact(marks)) &&
+                        perform(it);
+            }
+        };
+
+        if (!Turbo) {
+            // If Turbo is still loading, it will find the element.
+            parts[0] = this.#addMarks([mark(this)]);
+            render(html, target, this.#swap(), this);
+            customElements.whenDefined('turbo-stream')
+                .then(() => this.#setBroken(false));
+            if (!customElements.get('turbo-stream')) {
+                throw new Error('a <turbo-stream> needs Turbo');
+            }
+            return undefined;
+        }
+        addEventListener('turbo:before-stream-render', prepare);
+        try {
+            Turbo.renderStreamMessage(html);
+        } finally {
+            removeEventListener('turbo:before-stream-render', prepare);
+        }
+        return undefined;
+    }
+
+    /** @param {any} stream A <turbo-stream>. */
+    #markTurboTargets(stream) {
+        if (!stream.target && !stream.targets) {
+            return [];
+        }
+        const marks = stream.targetElements.map(
+            (/** @type {Element} */ it) => markSwap(it, stream.action));
+
+        // An earlier part may be about to create the target.
+        return this.#addMarks(marks.length > 0 ? marks : [mark(this)]);
+    }
+
+    /** @param {Event} event */
+    #missed(event) {
+        const {reason} =
+            JSON.parse(/** @type {MessageEvent<string>} */ (event).data);
+        // A new page would not have erased events either, and gets this gap too.
+        const lost = reason !== 'erased';
+
+        if (this.#remember(event).earlier) {
+            this.#stale ||= lost;
+            this.#showState();
+        } else if (lost) {
+            this.#repeats.clear();
+            this.#stale = true;
+            this.#showState();
+            this.#giveUp('gap', {reason});
+        } else {
+            this.#tell('gap', {reason});
+        }
     }
 
     /** @param {Event} event */
@@ -808,6 +1401,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         const {status, message, foreign} =
             /** @type {Event & StatusError} */ (event);
 
+        this.#reopening = false;
         if (this.#source?.readyState !== WeirEventSource.CLOSED) {
             this.#setState('connecting');
         } else if (status === 204) {
@@ -819,7 +1413,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
             this.#setState('failed');
             if (this.#tell('failed', {status, message}) && this.isConnected) {
                 this.#restartTimer = setTimeout(
-                    () => this.#start(), backoff(this.#restarts++, null));
+                    () => this.#start(this.#source?.lastEventId),
+                    backoff(this.#restarts++, null));
             }
         } else {
             console.error(`weir-stream: ${message}`);
@@ -827,17 +1422,16 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
                 this.replaceChildren();
                 this.style.removeProperty('visibility');
             }
-            this.#giveUp('failed', 'failed', {status, message});
+            this.#setState('failed');
+            this.#giveUp('failed', {status, message});
         }
     }
 
     /**
      * @param {'gap' | 'failed'} cause
-     * @param {string} state
      * @param {object} detail
      */
-    #giveUp(cause, state, detail) {
-        this.#setState(state);
+    #giveUp(cause, detail) {
         if (this.#tell(cause, detail) && !this.#reloads.has(cause) &&
             this.getAttribute('reload') !== 'false') {
             const waiting = new AbortController();

@@ -17,8 +17,10 @@ from lib.auth import hs256
 from lib.http import Http
 
 LIBRARIES = {
+    "htmx1": "htmx-1/dist/htmx.js",
     "htmx2": "htmx.org/dist/htmx.js",
     "htmx4": "htmx-4/dist/htmx.js",
+    "htmx2-module": "htmx.org/dist/htmx.esm.js",
     "turbo": "@hotwired/turbo/dist/turbo.es2017-umd.js",
 }
 
@@ -61,6 +63,8 @@ class App(http.server.ThreadingHTTPServer):
         self.answers = collections.defaultdict(list)  # the next ones, by path
         self.requests = collections.defaultdict(list)  # their times, by path
         self.streams = set()
+        self.dead = set()  # the streams whose bytes the network loses
+        self.route = lambda: self.node  # the proxy's choice
         self.scripts, self.results = queue.Queue(), queue.Queue()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -127,7 +131,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         app = self.server
         first = app.count("/event/stream") == 1
         time.sleep(app.connect_s)
-        with socket.create_connection((app.node.host, app.node.port)) as node:
+        chosen = app.route()
+        with socket.create_connection((chosen.host, chosen.port)) as node:
             node.sendall(f"GET {self.path} HTTP/1.1\r\n".encode() + "".join(
                 f"{name}: {value}\r\n" for name, value in self.headers.items()
                 if name.lower() != "connection").encode() +
@@ -140,7 +145,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                         if first and message:
                             app.flowing.wait()
                             time.sleep(app.message_s)
-                        self.wfile.write(message)
+                        if self.connection not in app.dead:
+                            self.wfile.write(message)
             finally:
                 app.streams.remove(self.connection)
 

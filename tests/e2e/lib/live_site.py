@@ -21,24 +21,30 @@ def secret():
     return private_file(os.urandom(32).hex())
 
 
-@functools.cache
-def node():
-    return Node(f"""
+def config():
+    return f"""
         auth {{ {everywhere("API_KEY", "OPENID_CONNECT")}
             oidc "app" {{ issuer = "{ISSUER}"; secret_files = ["{secret()}"]
-                cookie = "weir_token"; subscribe = ["/feed/*", "/busy/*"] }} }}
+                cookie = "weir_token"
+                subscribe = ["/feed/*", "/busy/*", "/values/*"] }} }}
         cors.allowed_origins = ["*"]
         namespace "feed" {{ }}
         namespace "closed" {{ }}
-        namespace "busy" {{ history = false }}""").start()
+        namespace "busy" {{ history = false }}
+        namespace "values" {{ keep = latest }}"""
+
+
+@functools.cache
+def node():
+    return Node(config()).start()
 
 
 class Site(contextlib.ExitStack):
-    def __init__(self, library=None, namespace="feed", **settings):
+    def __init__(self, library=None, namespace="feed", at=None, **settings):
         super().__init__()
         self.items = []
         self.app = self.enter_context(App(
-            node(), secret(), Project().packages,
+            at or node(), secret(), Project().packages,
             f"/{namespace}/{next(NUMBERS)}", library))
         vars(self.app).update(settings)
 
@@ -63,7 +69,8 @@ class Site(contextlib.ExitStack):
             form = ('<turbo-stream action="append" target="items">'
                     f"<template>{form}</template></turbo-stream>")
         self.items += texts
-        node().publish(self.app.channel, *(form % text for text in texts))
+        return self.app.node.publish(self.app.channel,
+                                     *(form % text for text in texts))
 
     def see_all(self):
         """The page has every fragment once, also a new one."""
