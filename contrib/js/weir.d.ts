@@ -352,6 +352,9 @@ export interface RecheckResult {
     /** The other nodes. They apply it when they return, unless the reason is
      * "unsupported". */
     missing: {node: string; reason: string; message: string}[];
+    /** How many readers it matched on the nodes that responded. Absent if one
+     * of them cannot count, as with an older release. */
+    readers?: number;
     /** Present if the recheck is stored on fewer nodes than it should be. */
     warning?: string;
 }
