@@ -4,35 +4,10 @@
 
 Object.defineProperty(exports, '__esModule', { value: true });
 
-// An EventSource for weir that keeps its cursor, renews its cookie and
-// continues after errors, and the element <weir-stream> that shows its events.
-// It reads with fetch(), because a browser's EventSource hides the status.
+// A response that is no stream, and whether another try can help.
 
-const RETRY_MIN_MS = 500;
-const RETRY_MAX_MS = 15_000;
-const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
-const SILENCE_MS = 45_000; // a node sends something every 15 seconds
-const KEEPALIVE_MIN_MS = 14_500; // and its comments are at least so far apart
-const OVERDUE_MS = 17_000; // the longest silence that a woken page accepts
-const UNREAD_MS = 1500; // for a woken page to read what has already arrived
-const TICK_MS = 1000;
-const ASLEEP_MS = 10_000; // a tick that is so late shows that the device slept
-const OVERLAP_MS = 2000;
-const TIMER_MAX_MS = 2 ** 31 - 1;
-const RELOAD_PAUSE_MIN_MS = 30_000;
-const RELOAD_PAUSE_MAX_MS = 900_000;
 // A proxy refuses the user or the request's size, and would do so again.
 const REFUSALS = [401, 403, 413, 414, 431];
-// The parameters that say where a stream starts.
-const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete', 'until',
-    'lastEventId'];
-// The swap styles and Turbo actions that change the parent of their target.
-const OUTSIDE_SWAPS = ['beforebegin', 'afterend', 'outerHTML', 'outerMorph',
-    'morph', 'morph:outerHTML', 'delete', 'before', 'after', 'replace', 'remove'];
-const MARK = 'weir-mark'; // see mark()
-const REMEMBERED_MAX = 1000; // events and marks, for each element
-
-const eventKeys = new WeakMap();
 
 class StatusError extends Error {
     // Something else has responded in place of the server that was asked. That
@@ -49,6 +24,15 @@ class StatusError extends Error {
             Number(after) * 1000 || Date.parse(after) - Date.now() || 0;
     }
 }
+
+// Pauses, timeouts and the detection of sleep. An AbortSignal ends each wait.
+
+const RETRY_MIN_MS = 500;
+const RETRY_MAX_MS = 15_000;
+const SILENCE_MS = 45_000; // a node sends something every 15 seconds
+const TICK_MS = 1000;
+const ASLEEP_MS = 10_000; // a tick that is so late shows that the device slept
+const TIMER_MAX_MS = 2 ** 31 - 1;
 
 function childOf(parent) {
     const child = new AbortController();
@@ -116,6 +100,14 @@ function watched(step, request) {
 
     return step.finally(() => clearTimeout(timer));
 }
+
+// One request for an event stream. It parses the messages, and knows up to when
+// it has brought all events.
+
+const KEEPALIVE_MIN_MS = 14_500; // and its comments are at least so far apart
+const OVERDUE_MS = 17_000; // the longest silence that a woken page accepts
+const UNREAD_MS = 1500; // for a woken page to read what has already arrived
+const OVERLAP_MS = 2000;
 
 // One response of GET /event/stream.
 class Connection {
@@ -272,6 +264,14 @@ class Connection {
             this.#sentAt < liveAt + OVERLAP_MS;
     }
 }
+
+// An EventSource for weir that keeps its cursor, renews its cookie and
+// continues after errors. It reads with fetch(), because a browser's
+// EventSource hides the status.
+
+const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
+
+const eventKeys = new WeakMap();
 
 class WeirEventSource extends EventTarget {
     static CONNECTING = 0;
@@ -656,6 +656,34 @@ class WeirEventSource extends EventTarget {
     }
 }
 
+// Attributes that tell which of the shown events a morph has removed.
+
+// The swap styles and Turbo actions that change the parent of their target.
+const OUTSIDE_SWAPS = ['beforebegin', 'afterend', 'outerHTML', 'outerMorph',
+    'morph', 'morph:outerHTML', 'delete', 'before', 'after', 'replace',
+    'remove'];
+const MARK = 'weir-mark'; // see mark()
+
+function mark(element) {
+    element.toggleAttribute(MARK, true);
+    return /** @type {Attr} */ (element.getAttributeNode(MARK));
+}
+
+function markSwap(target, swap) {
+    const outside = OUTSIDE_SWAPS.includes(swap.split(' ')[0]);
+
+    return mark(outside && target.parentElement || target);
+}
+
+function areIntact(marks) {
+    return [...marks].every((it) => it.ownerElement?.isConnected);
+}
+
+// Reloads the page without running into an outage or a loop.
+
+const RELOAD_PAUSE_MIN_MS = 30_000;
+const RELOAD_PAUSE_MAX_MS = 900_000;
+
 function loadType() {
     const [load] = /** @type {PerformanceNavigationTiming[]} */ (
         performance.getEntriesByType('navigation'));
@@ -719,27 +747,7 @@ async function reload(cause, signal) {
     }
 }
 
-function mark(element) {
-    element.toggleAttribute(MARK, true);
-    return /** @type {Attr} */ (element.getAttributeNode(MARK));
-}
-
-function markSwap(target, swap) {
-    const outside = OUTSIDE_SWAPS.includes(swap.split(' ')[0]);
-
-    return mark(outside && target.parentElement || target);
-}
-
-function areIntact(marks) {
-    return [...marks].every((it) => it.ownerElement?.isConnected);
-}
-
-function without(src, names) {
-    const url = new URL(src, document.baseURI);
-
-    names.forEach((name) => url.searchParams.delete(name));
-    return url.href;
-}
+// Puts HTML into the page, through htmx if the page has it.
 
 const warnings = new Set();
 
@@ -783,6 +791,20 @@ function render(html, target, swap, source) {
                 /** @type {InsertPosition} */ (swap), html);
         }
     }
+}
+
+// The element <weir-stream>, which shows the events of a stream as HTML.
+
+// The parameters that say where a stream starts.
+const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete', 'until',
+    'lastEventId'];
+const REMEMBERED_MAX = 1000; // events and marks, for each element
+
+function without(src, names) {
+    const url = new URL(src, document.baseURI);
+
+    names.forEach((name) => url.searchParams.delete(name));
+    return url.href;
 }
 
 // A server that imports this module has no HTMLElement.
@@ -1052,8 +1074,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
         this.#targetWatch?.disconnect();
         if (!target) {
-            console.error(
-                `weir-stream: no target matches ${this.getAttribute('target')}`);
+            console.error('weir-stream: no target matches ' +
+                this.getAttribute('target'));
             this.#setBroken(true);
             this.#targetWatch = new MutationObserver(() => {
                 if (this.#target()) {
@@ -1191,7 +1213,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     #missed(event) {
         const {reason} =
             JSON.parse(/** @type {MessageEvent<string>} */ (event).data);
-        // A new page would not have erased events either, and gets this gap too.
+        // A new page would lack the erased events too, and get the same gap.
         const lost = reason !== 'erased';
 
         if (this.#remember(event).earlier) {
@@ -1249,6 +1271,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         }
     }
 }
+
+// The entry from which build.mjs generates stream.js.
 
 if (globalThis.customElements && !customElements.get('weir-stream')) {
     customElements.define('weir-stream', WeirStreamElement);
