@@ -6,6 +6,8 @@ import {loadType, reload} from './reload.js';
 import {render} from './render.js';
 import {backoff} from './timing.js';
 
+/** @typedef {import('./status_error.js').StatusError} StatusError */
+
 // The parameters that say where a stream starts.
 const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete', 'until',
     'lastEventId'];
