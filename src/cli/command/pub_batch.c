@@ -8,7 +8,6 @@
 #include "proto/json/json.h"
 #include "src/cli/args/say.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -102,7 +101,8 @@ static const char *fault_of(struct bytes event)
         return "is not JSON; write it whole, in one argument or line, with "
                "double quotes around names and strings: '{\"text\":\"hello\"}'";
     }
-    if ((event.len > 1 && event.data[0] == '/' && isalnum(event.data[1])) ||
+    if ((event.len > 1 && event.data[0] == '/' &&
+         text_is_word(bytes_of(event.data + 1, 1), "")) ||
         bytes_contain_text(event, "://")) {
         return "is not JSON, but like a channel or URL; the order is "
                "[http://HOST:PORT] CHANNEL EVENT, and a string needs its own "

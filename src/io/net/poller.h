@@ -9,7 +9,7 @@
  * poller and its entries on their loop's thread only.
  *
  * weir also reads and writes the sockets itself, because uv_write() holds on to
- * buffers. It does not send with io_uring, which saved 0 to 8 % of a send on
+ * buffers. It does not send with io-uring, which saved 0 to 8 % of a send on
  * Linux 7.3 and needs an exception in the sandbox. Other kernels may gain
  * more. */
 #ifndef IO_NET_POLLER_H

@@ -189,7 +189,7 @@ bool stream_request_is_event_source(const struct client *client)
  * But some libraries ignore that id too: npm's eventsource 3 and 4 and
  * eventsource-client, which use fetch(), and LaunchDarkly's for Node and
  * Python. They get a message only if a reconnect would otherwise start at a
- * later place and lose events. tests/e2e/sse_libraries.test runs them. */
+ * later place and lose events. */
 enum cursor_messages stream_request_cursor_messages(
     const struct stream_request *request)
 {

@@ -4,8 +4,8 @@
  * is cheap to refuse is refused before the signature is looked at.
  *
  * A node accepts both of a user pool's issuers, cognito-idp and
- * issuer-cognito-idp. It fetches keys only for a pool ID of the form
- * REGION_ID. */
+ * issuer-cognito-idp. It fetches keys only for a pool whose ID begins with a
+ * region and an underscore. */
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/texts.h"
