@@ -171,30 +171,30 @@ struct client {
     bool websocket : 1; /* speaks, or spoke, WebSocket */
     bool publisher : 1; /* has all the room for what it says (unfinished.h) */
     bool has_published : 1;
-    bool paced : 1;         /* asked for pacing (pace.h) */
-    bool windowed : 1;      /* and for a publish window */
-    bool resting : 1;       /* its publishes wait for its timer: pending.h */
-    bool secure : 1;        /* it speaks TLS */
-    bool at_admin : 1;      /* it has come to admin.listen */
-    bool shares_host : 1;   /* names no API, at the host of api_choice.h */
-    bool unclaimed : 1;     /* names no API, at a domain name that has none */
-    bool by_cookie : 1;     /* its request's credential is a cookie */
-    bool controls : 1;      /* its request is for the control plane */
-    bool proxied : 1;       /* its peer is a proxy that is trusted */
-    bool forwarded : 1;     /* which has said what `address` is */
-    bool unwelcome : 1;     /* one too many of those: `refusal` */
-    bool sated : 1;         /* a sink's: it takes no page now */
-    bool aborted : 1;       /* to be closed without waiting for the peer */
-    bool half_closed : 1;   /* our half of the connection is shut */
-    bool peer_done : 1;     /* the peer sends nothing more */
-    bool leaving : 1;       /* sent away, once it has its answers */
-    bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
-    bool remote : 1;        /* a network may be in between (upgrade.c) */
-    bool has_waiters : 1;   /* see ping.h */
-    bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
-    bool failover : 1;      /* leaves an isolated node by itself: drain.h */
-    uint8_t cursor_messages : 2; /* enum cursor_messages (stream_request.h) */
-    bool duplex : 1;             /* see protocol_duplex */
+    bool paced : 1;          /* asked for pacing (pace.h) */
+    bool windowed : 1;       /* and for a publish window */
+    bool resting : 1;        /* its publishes wait for its timer: pending.h */
+    bool secure : 1;         /* it speaks TLS */
+    bool at_admin : 1;       /* it has come to admin.listen */
+    bool shares_host : 1;    /* names no API, at the host of api_choice.h */
+    bool unclaimed : 1;      /* names no API, at a domain name that has none */
+    bool by_cookie : 1;      /* its request's credential is a cookie */
+    bool controls : 1;       /* its request is for the control plane */
+    bool proxied : 1;        /* its peer is a proxy that is trusted */
+    bool forwarded : 1;      /* which has said what `address` is */
+    bool unwelcome : 1;      /* one too many of those: `refusal` */
+    bool sated : 1;          /* a sink's: it takes no page now */
+    bool aborted : 1;        /* to be closed without waiting for the peer */
+    bool half_closed : 1;    /* our half of the connection is shut */
+    bool peer_done : 1;      /* the peer sends nothing more */
+    bool leaving : 1;        /* sent away, once it has its answers */
+    bool ignores_close : 1;  /* never answers a close frame (upgrade.c) */
+    bool remote : 1;         /* a network may be in between (upgrade.c) */
+    bool has_waiters : 1;    /* see ping.h */
+    bool extended : 1;       /* has used one of weir's extensions: ws_end.h */
+    bool failover : 1;       /* leaves an isolated node by itself: drain.h */
+    uint8_t cursor_form : 2; /* enum cursor_form (stream_request.h) */
+    bool duplex : 1;         /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */
     uint16_t publishes_in_flight;

@@ -144,7 +144,7 @@ static void answer_head(struct client *c,
     if (request->ignored.len > 0) {
         http_reply_field(out, "weir-ignored", request->ignored);
     }
-    c->cursor_messages = stream_request_cursor_messages(request) & 3;
+    c->cursor_form = stream_request_cursor_form(request) & 3;
     c->chunked = takes_chunks(c);
     if (c->chunked) {
         http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
@@ -161,21 +161,23 @@ static void answer_head(struct client *c,
 
 static void progress(struct subscription *s, const struct cursor *cursor)
 {
-    bool message = s->client->cursor_messages == CURSOR_MESSAGES_ALWAYS;
+    bool message = s->client->cursor_form == CURSOR_FORM_MESSAGE;
 
-    answer_stream_begin(delivery_output(s->client), cursor, message);
+    if (message || s->client->cursor_form == CURSOR_FORM_LINE) {
+        answer_stream_begin(delivery_output(s->client), cursor, message);
+    }
 }
 
-/* Ends CURSOR_MESSAGES_ONCE, when it is known whether a stored event came. */
+/* Ends CURSOR_FORM_ONCE, when it is known whether a stored event came. */
 static void settle_cursor(struct subscription *s, bool has_events)
 {
     struct client *c = s->client;
     struct cursor at;
 
-    if (c->cursor_messages != CURSOR_MESSAGES_ONCE) {
+    if (c->cursor_form != CURSOR_FORM_ONCE) {
         return;
     }
-    c->cursor_messages = CURSOR_MESSAGES_NEVER;
+    c->cursor_form = CURSOR_FORM_NONE;
     if (!has_events) {
         answer_stream_begin(
             delivery_output(c), replay_cursor_now(s, &at), true);

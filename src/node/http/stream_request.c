@@ -183,37 +183,41 @@ bool stream_request_is_event_source(const struct client *client)
                               "no-cache");
 }
 
-/* Firefox and WebKit ignore an id without data, so a browser gets messages.
- * The loops of many libraries take any message for an event, so they get none.
- *
- * But some libraries ignore that id too: npm's eventsource 3 and 4 and
- * eventsource-client, which use fetch(), and LaunchDarkly's for Node and
- * Python. They get a message only if a reconnect would otherwise start at a
- * later place and lose events. */
-enum cursor_messages stream_request_cursor_messages(
+/* The SSE libraries on these HTTP clients keep an id without data. Only the
+ * order of the headers tells aiohttp-sse-client from LaunchDarkly's library. */
+static bool keeps_ids(const struct http_request *r, struct bytes agent)
+{
+    return bytes_contain_text(agent, "curl/") ||
+           bytes_contain_text(agent, "python-requests/") ||
+           bytes_contain_text(agent, "Python-urllib/") ||
+           (bytes_contain_text(agent, "aiohttp/") &&
+            http_request_field(r, "accept").data <
+                http_request_field(r, "cache-control").data);
+}
+
+/* Firefox, WebKit and many libraries ignore an id without data, and would lose
+ * events if they reconnected before their first one. A browser hides messages
+ * that nobody listens to, but the loop of a library may take any message for an
+ * event. So a library gets one only if it has nothing else to continue from. */
+enum cursor_form stream_request_cursor_form(
     const struct stream_request *request)
 {
     const struct http_request *r = request->client->request;
     struct bytes agent = http_request_field(r, "user-agent");
-    bool browser = bytes_starts_with(agent, bytes_text("Mozilla/"));
-    bool ignores_ids = stream_request_is_event_source(request->client) &&
-                       (browser || agent.len == 0 ||
-                        http_request_field(r, "sec-fetch-mode").len > 0 ||
-                        bytes_contain_text(agent, "python-urllib3/"));
-    enum replay_kind kind = request->begin.kind;
 
     if (query_is_true(request->cursors)) {
-        return CURSOR_MESSAGES_ALWAYS;
+        return CURSOR_FORM_MESSAGE;
     }
-    if (query_is_false(request->cursors) || !ignores_ids) {
-        return CURSOR_MESSAGES_NEVER;
+    if (query_is_false(request->cursors) ||
+        !stream_request_is_event_source(request->client) ||
+        keeps_ids(r, agent)) {
+        return CURSOR_FORM_LINE;
     }
-    if (browser || request->options.progress) {
-        return CURSOR_MESSAGES_ALWAYS;
+    if (bytes_contain_text(agent, "Mozilla/") || request->options.progress) {
+        return CURSOR_FORM_MESSAGE;
     }
-    return kind == REPLAY_AFTER || kind == REPLAY_SINCE || kind == REPLAY_ALL
-               ? CURSOR_MESSAGES_NEVER
-               : CURSOR_MESSAGES_ONCE;
+    return request->begin.kind == REPLAY_AFTER ? CURSOR_FORM_NONE
+                                               : CURSOR_FORM_ONCE;
 }
 
 _Static_assert(offsetof(struct stream_request, begin.after) +

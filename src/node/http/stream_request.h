@@ -17,12 +17,12 @@ enum stream_format {
     STREAM_RAW_BY_CHANNEL,
 };
 
-/* When a cursor without an event is a message of its own. Otherwise it is a
- * line with an id, which some readers ignore. */
-enum cursor_messages {
-    CURSOR_MESSAGES_NEVER,
-    CURSOR_MESSAGES_ALWAYS,
-    CURSOR_MESSAGES_ONCE, /* at the start, unless a stored event comes first */
+/* How a reader gets a cursor without an event. */
+enum cursor_form {
+    CURSOR_FORM_LINE,    /* an id without data, which some readers ignore */
+    CURSOR_FORM_MESSAGE, /* an empty message named weir/cursor */
+    CURSOR_FORM_ONCE, /* one such message, unless a stored event comes first */
+    CURSOR_FORM_NONE,
 };
 
 /* What a request asks for. */
@@ -38,7 +38,7 @@ struct stream_request {
     bool raw;
     bool failover;
     struct bytes ignored; /* filter or intervalMs, if its value is not weir's */
-    struct bytes cursors; /* overrides the choice of enum cursor_messages */
+    struct bytes cursors; /* overrides the choice of enum cursor_form */
     bool ended;           /* its Last-Event-ID is that of an `end` message */
     struct bytes token;   /* in the shard's text, as the next */
     struct bytes last_event_id;
@@ -52,7 +52,7 @@ struct stream_request {
  * libraries send them too. */
 bool stream_request_is_event_source(const struct client *client);
 
-enum cursor_messages stream_request_cursor_messages(
+enum cursor_form stream_request_cursor_form(
     const struct stream_request *request);
 
 /* Set `request` from the client's HTTP request, except for its grants. */

@@ -22,7 +22,18 @@ async def read_with_aiohttp():
             show(message)
 
 
-if library.startswith("aiohttp-sse-client"):
+async def read_with_launchdarkly():
+    from ld_eventsource.async_client import AsyncSSEClient
+    from ld_eventsource.config import ErrorStrategy
+    async with AsyncSSEClient(
+            url, error_strategy=ErrorStrategy.always_continue()) as client:
+        async for message in client.events:
+            show(message)
+
+
+if library == "launchdarkly-eventsource-async":
+    asyncio.run(read_with_launchdarkly())
+elif library.startswith("aiohttp-sse-client"):
     asyncio.run(read_with_aiohttp())
 elif library == "httpx-sse":
     import httpx
