@@ -12,7 +12,7 @@
 static const char *const routes[][2] = {
     {"/event/stream",
      "channel after last seconds since all complete until=end avoid=isolated "
-     "filter intervalMs "
+     "filter intervalMs lastEventId lastEventID Last-Event-ID Last-Event-Id "
      "token presence name lasteventid last-event-id evs_last_event_id" FLAG(
          "raw") FLAG("live") FLAG("batch") FLAG("progress") FLAG("failover")
          FLAG("cursors")},
@@ -27,7 +27,11 @@ static bool is_listed(const char *list, struct bytes word)
 {
     for (struct bytes rest = bytes_text(list), one;
          bytes_split(&rest, ' ', &one);) {
-        if (bytes_alike(one, word)) {
+        struct bytes value = one, name;
+
+        /* Only a value may be written in either case. */
+        if (bytes_alike(one, word) && bytes_split(&value, '=', &name) &&
+            bytes_starts_with(word, name)) {
             return true;
         }
     }
