@@ -295,7 +295,7 @@ static int complain_of_colon(const struct command *command, const char *word)
     }
     return options_complain(
         command,
-        "'%s' is not a valid server URL, which begins with http:// or "
+        "'%s' is not a valid server URL, which must begin with http:// or "
         "https://, nor a channel, which has no colon",
         word);
 }
