@@ -84,6 +84,9 @@ function explain(error, channel) {
     } else if (error?.message === UNAUTHORIZED && !error.refused) {
         error.message += ': the credential lacks a permission for ' +
             `${quote(channel)}, or that namespace does not exist`;
+    } else if (error?.errorType === UNAUTHORIZED &&
+        error.message.endsWith(' this channel')) {
+        error.message += `, ${quote(channel)}`;
     } else if (error?.errorType === 'MaxSubscriptionsReachedError') {
         error.message += ` (${quote(channel)} exceeds ` +
             'limits.subscriptions_max, which is 200 by default)';

@@ -121,6 +121,9 @@ class Refused(Exception):
             message = error.get("message")
             if message == "Invalid Channel Format" and channels:
                 message += _channel_rule(channels)
+            elif status == 403 and not message and channels:
+                message = ("the credential lacks a permission for " +
+                           ascii(channels[0][:100]))
             refused = cls(status, error["errorType"], message)
             if (refused.kind == "WrongCellError" and
                     isinstance(error.get("urls"), list)):

@@ -148,6 +148,9 @@ async function namesChannel(node) {
         await assert.rejects(weir.erase('/a_1'),
             {errorType: 'BadRequestException', message: /"\/a_1" is not/});
     });
+    await using(node, {apiKey: node.issue('--subscribe', '/default/a')},
+        (weir) => assert.rejects(weir.history('/default/b'),
+            {status: 403, message: /history permission.*"\/default\/b"$/}));
 }
 
 async function namesTokenLimit(node) {
