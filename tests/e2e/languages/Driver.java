@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Scanner;
@@ -15,7 +16,7 @@ final class Driver {
     String call, channel, key, cursor, secret, user, body;
     JsonElement event;
     Map<String, String> headers;
-    int accepts;
+    int accepts, seconds;
 
     void take(ArrayList<Object> seen, Object value) throws SQLException {
         if (seen.size() == accepts) {
@@ -39,7 +40,11 @@ final class Driver {
     Object run() throws Exception {
         return switch (call) {
             case "publish" -> {
-                Weir.publish(channel, event, key);
+                if (seconds > 0) {
+                    Weir.publish(channel, event, key, Duration.ofSeconds(seconds));
+                } else {
+                    Weir.publish(channel, event, key);
+                }
                 yield null;
             }
             case "read" -> {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"time"
 
 	"example/weir"
 )
@@ -15,7 +16,7 @@ import (
 type request struct {
 	Call, Channel, Key, Cursor, Secret, User, Body string
 	Event                                          any
-	Accepts                                        int
+	Accepts, Seconds                               int
 	Headers                                        map[string]string
 }
 
@@ -47,6 +48,10 @@ func readItems(r request) []any {
 func run(r request) (any, error) {
 	switch r.Call {
 	case "publish":
+		if r.Seconds > 0 {
+			return nil, weir.PublishWithin(r.Channel, r.Event, r.Key,
+				time.Duration(r.Seconds)*time.Second)
+		}
 		return nil, weir.Publish(r.Channel, r.Event, r.Key)
 	case "read":
 		var seen []any

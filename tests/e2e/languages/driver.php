@@ -31,7 +31,8 @@ while ($line = fgets(STDIN)) {
     $r = json_decode($line);
     try {
         $result = match ($r->call) {
-            'publish' => Weir\publish($r->channel, $r->event, $r->key),
+            'publish' => Weir\publish($r->channel, $r->event, $r->key,
+                ...(array) ($r->seconds ?? [])),
             'read' => read_page($r),
             'items' => read_items($r),
             'token' => Weir\token($r->secret, $r->user),
@@ -41,5 +42,6 @@ while ($line = fgets(STDIN)) {
     } catch (RuntimeException $error) {
         $result = $error->getMessage();
     }
-    echo json_encode($result), "\n";
+    // An infinite number becomes 0.
+    echo json_encode($result, JSON_PARTIAL_OUTPUT_ON_ERROR), "\n";
 }

@@ -22,9 +22,11 @@ def run(call, *arguments)
   seen = []
   seen << Weir.read(*arguments, ->(event) { seen << event },
                     ->(reason) { seen << "gap: #{reason}" })
-rescue Weir::Error => e
+rescue Weir::Error, Timeout::Error => e
   e.message
 end
 
 $stdout.sync = true
-$stdin.each_line { |line| puts run(*JSON.parse(line).values).to_json }
+$stdin.each_line do |line|
+  puts JSON.generate(run(*JSON.parse(line).values), allow_nan: true, max_nesting: false)
+end
