@@ -23,7 +23,9 @@ export interface FeedOptions<T = any, I = Json> {
     filter?: Filter | undefined;
     /** A page that history() returned for this channel and filter, such as on
      * a server. The first render lists it, and the hook subscribes after it
-     * without a request. Once the hook has a client, it ignores later pages.
+     * without a request. If more than `last` events that are over a minute old
+     * follow the page, a hook without `onEvent` loads the `last` ones instead.
+     * Once the hook has a client, it ignores later pages.
      * If the client, channel, `filter`, `last` or `max` changes, it starts from
      * the page only if that has changed too, and otherwise loads the events.
      * The render throws a TypeError for anything but a page of the channel. */

@@ -20,6 +20,7 @@ const RENDER_MS = 50; // between renders for events; doubled in a replay, up to:
 const REPLAY_RENDER_MS = 2000;
 const PAGE_EVENTS = 50;
 const PAGE_EVENTS_MAX = 1000;
+const OLD_EVENT_MS = 60000; // no fresh page is followed by such an event
 const OFFLINE_ERRORS = ['ConnectionLost', 'ConnectionTimeout'];
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const RESTART_GAPS = ['cursor', 'reset']; // all retained events follow
@@ -210,6 +211,9 @@ class FeedStore extends Store {
     #subscription = null;
     /** @type {AbortSignal | null} That of the last follow(). */
     #signal = null;
+    /** How many more old events may follow `initial` before the list loads
+     * again, which costs less than an unbounded replay. */
+    #backlogLeft = Infinity;
     #reportsLive = false; // an older node does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     /** @type {import('./react.js').FeedOptions['onEvent']} */
@@ -232,6 +236,7 @@ class FeedStore extends Store {
         if (page !== undefined) {
             checkPage(page, this.channel, 'useSubscription');
             this.seed(this.#begin(page));
+            this.#backlogLeft = last > 0 ? last : Infinity;
         }
     }
 
@@ -326,10 +331,12 @@ class FeedStore extends Store {
             // The socket opens while the history loads. The subscription gets
             // its error again.
             weir.connect().catch(() => {});
-            if (this.#cursor === null && this.last > 0) {
-                await this.#load(weir, signal);
+            while (!signal.aborted) {
+                if (this.#cursor === null && this.last > 0) {
+                    await this.#load(weir, signal);
+                }
+                await this.#subscribe(weir, presence, signal);
             }
-            await this.#subscribe(weir, presence, signal);
         }, (error, again) => {
             this.#cursor = isStale(error) ? null : this.#cursor;
             this.update({error, loading: this.snapshot.loading && again});
@@ -358,6 +365,7 @@ class FeedStore extends Store {
     #begin(page) {
         this.#cursor = page.next;
         this.#previous = page.previous ?? null;
+        this.#backlogLeft = Infinity;
         return this.#list(eventsOf(page),
             {gap: page.gap ?? this.snapshot.gap, loading: false});
     }
@@ -417,7 +425,19 @@ class FeedStore extends Store {
     }
 
     /**
-     * Resolves on the signal, or rejects with the subscription's error.
+     * Counts an event, and returns whether `initial` is too old to continue.
+     * A caller with `onEvent` needs every event.
+     * @param {Date | null} time
+     */
+    #exceedsBacklog(time) {
+        return !this.onEvent && time !== null &&
+            Date.now() - time.getTime() > OLD_EVENT_MS &&
+            --this.#backlogLeft < 0;
+    }
+
+    /**
+     * Resolves on the signal or when the list must load again, or rejects with
+     * the subscription's error.
      * @param {Weir} weir
      * @param {boolean} presence
      * @param {AbortSignal} signal
@@ -425,8 +445,8 @@ class FeedStore extends Store {
      */
     #subscribe(weir, presence, signal) {
         const catchUp = this.#watchCatchUp();
-        /** @param {Handlers} handlers */
-        const open = (handlers) => {
+        /** @type {(handlers: Handlers, end: () => void) => Subscription} */
+        const open = (handlers, end) => {
             /** @type {Subscription} */
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
@@ -434,8 +454,16 @@ class FeedStore extends Store {
                     onPresence: catchUp.onPresence},
                 filter: this.filter,
                 confirm: this.max > 0 || Boolean(this.onEvent),
-                onLive: catchUp.onLive,
+                onLive: () => {
+                    this.#backlogLeft = Infinity;
+                    catchUp.onLive();
+                },
                 onEvent: (event, meta) => {
+                    if (this.#exceedsBacklog(meta.time)) {
+                        end();
+                        this.#cursor = null;
+                        return this.update({gap: null});
+                    }
                     catchUp.arrived(meta.time);
                     if (this.max > 0) {
                         this.batch(this.#list(

@@ -18,6 +18,7 @@ const RENDER_MS = 50; // between renders for events; doubled in a replay, up to:
 const REPLAY_RENDER_MS = 2000;
 const PAGE_EVENTS = 50;
 const PAGE_EVENTS_MAX = 1000;
+const OLD_EVENT_MS = 60000; // no fresh page is followed by such an event
 const OFFLINE_ERRORS = ['ConnectionLost', 'ConnectionTimeout'];
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const RESTART_GAPS = ['cursor', 'reset']; // all retained events follow
@@ -146,6 +147,7 @@ class FeedStore extends Store {
     #member = {};
     #subscription = null;
     #signal = null;
+    #backlogLeft = Infinity;
     #reportsLive = false; // an older node does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     onEvent;
@@ -160,6 +162,7 @@ class FeedStore extends Store {
         if (page !== undefined) {
             checkPage(page, this.channel, 'useSubscription');
             this.seed(this.#begin(page));
+            this.#backlogLeft = last > 0 ? last : Infinity;
         }
     }
 
@@ -230,10 +233,12 @@ class FeedStore extends Store {
             // The socket opens while the history loads. The subscription gets
             // its error again.
             weir.connect().catch(() => {});
-            if (this.#cursor === null && this.last > 0) {
-                await this.#load(weir, signal);
+            while (!signal.aborted) {
+                if (this.#cursor === null && this.last > 0) {
+                    await this.#load(weir, signal);
+                }
+                await this.#subscribe(weir, presence, signal);
             }
-            await this.#subscribe(weir, presence, signal);
         }, (error, again) => {
             this.#cursor = isStale(error) ? null : this.#cursor;
             this.update({error, loading: this.snapshot.loading && again});
@@ -254,6 +259,7 @@ class FeedStore extends Store {
     #begin(page) {
         this.#cursor = page.next;
         this.#previous = page.previous ?? null;
+        this.#backlogLeft = Infinity;
         return this.#list(eventsOf(page),
             {gap: page.gap ?? this.snapshot.gap, loading: false});
     }
@@ -301,17 +307,31 @@ class FeedStore extends Store {
             begin: () => began = true, stop: () => clearTimeout(timer)};
     }
 
+    #exceedsBacklog(time) {
+        return !this.onEvent && time !== null &&
+            Date.now() - time.getTime() > OLD_EVENT_MS &&
+            --this.#backlogLeft < 0;
+    }
+
     #subscribe(weir, presence, signal) {
         const catchUp = this.#watchCatchUp();
-        const open = (handlers) => {
+        const open = (handlers, end) => {
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
                     onPresence: catchUp.onPresence},
                 filter: this.filter,
                 confirm: this.max > 0 || Boolean(this.onEvent),
-                onLive: catchUp.onLive,
+                onLive: () => {
+                    this.#backlogLeft = Infinity;
+                    catchUp.onLive();
+                },
                 onEvent: (event, meta) => {
+                    if (this.#exceedsBacklog(meta.time)) {
+                        end();
+                        this.#cursor = null;
+                        return this.update({gap: null});
+                    }
                     catchUp.arrived(meta.time);
                     if (this.max > 0) {
                         this.batch(this.#list(

@@ -77,7 +77,8 @@ function browser() {
 /**
  * Mounts a hook. `first` is its first result, and `value` its latest.
  * @param {Function} hook
- * @param {any} props `weir`, `channel` and the hook's options.
+ * @param {any} props `weir`, `channel` and the hook's options. It has an
+ * `onEvent` unless `listens` is false.
  */
 async function mount(hook, props) {
     /** @type {any} */
@@ -86,7 +87,8 @@ async function mount(hook, props) {
     const Component = (input) => {
         const {weir, channel, ...options} = input;
         const value = hook(weir, channel, {...copy(options),
-            onEvent: (/** @type {unknown} */ event) => it.heard.push(event)});
+            onEvent: options.listens === false ? undefined
+                : (/** @type {unknown} */ event) => it.heard.push(event)});
 
         useEffect(() => void it.mounts++, []);
         useEffect(() => {
@@ -187,6 +189,39 @@ const feeds = {
                 .shows(1, 2, 3);
         }
         same(weir.requests, 0);
+    },
+    async 'a page that is far behind gives way to the last events'(channel) {
+        const initial = await pageOf(channel, [1]);
+        const {now} = Date;
+        /** @type {(options: object, wanted: number[]) => Promise<any>} */
+        const check = async (options, wanted) => {
+            const weir = browser();
+            const feed = await mount(useSubscription,
+                {weir, channel, initial, last: 2, listens: false, ...options});
+
+            await feed.shows(...wanted);
+            return {feed, weir};
+        };
+
+        await server.publish(channel, [2, 3, 4, 5]);
+        const whole = [await check({}, [1, 2, 3, 4, 5])]; // recent events
+
+        Date.now = () => now() + 120000;
+        cleanups.push(() => Date.now = now);
+        for (const options of [{last: 4}, {last: 0}, {listens: true}]) {
+            whole.push(await check(options, [1, 2, 3, 4, 5]));
+        }
+        const {feed, weir} = await check({}, [4, 5]);
+
+        await server.publish(channel, [6, 7, 8]);
+        await feed.shows(4, 5, 6, 7, 8);
+        same([weir.requests, feed.value.hasOlder, feed.value.error],
+            [1, true, null]);
+        for (const other of whole) {
+            await other.feed.shows(1, 2, 3, 4, 5, 6, 7, 8);
+            same(other.weir.requests, 0);
+        }
+        Date.now = now; // before the case's duration is measured
     },
     async 'older events adjoin a page, also one that max has cut'(
         channel, weir) {
