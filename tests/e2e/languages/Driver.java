@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.concurrent.FutureTask;
 
 /** Calls the manual's Weir.java for languages.test, which describes the protocol. */
 final class Driver {
@@ -46,6 +47,15 @@ final class Driver {
                     Weir.publish(channel, event, key);
                 }
                 yield null;
+            }
+            case "publish_twice" -> { // at once, which takes two connections
+                var other = new FutureTask<>(() -> {
+                    Weir.publish(channel, 1, "a");
+                    return null;
+                });
+                new Thread(other).start();
+                Weir.publish(channel, 1, "a");
+                yield other.get();
             }
             case "read" -> {
                 var seen = new ArrayList<Object>();

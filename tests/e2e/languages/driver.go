@@ -53,6 +53,13 @@ func run(r request) (any, error) {
 				time.Duration(r.Seconds)*time.Second)
 		}
 		return nil, weir.Publish(r.Channel, r.Event, r.Key)
+	case "publish_twice": // at once, which takes two connections
+		other := make(chan error)
+		go func() { other <- weir.Publish(r.Channel, 1, "a") }()
+		if err := weir.Publish(r.Channel, 1, "a"); err != nil {
+			return nil, err
+		}
+		return nil, <-other
 	case "read":
 		var seen []any
 		cursor, err := weir.Read(r.Channel, r.Cursor,
