@@ -269,8 +269,6 @@ class Connection {
 
 const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
 
-const eventKeys = new WeakMap();
-
 class WeirEventSource extends EventTarget {
     static CONNECTING = 0;
     static OPEN = 1;
@@ -600,15 +598,11 @@ class WeirEventSource extends EventTarget {
         if (data === undefined) {
             return;
         }
-        let key = data;
-
         if (type === 'isolation') {
             this.#isolated = JSON.parse(data).isolated;
         } else if (type === 'message') {
             const {channel, event, identifier, time} = JSON.parse(data);
 
-            // The removal of a value can have that value's identifier.
-            key = `${identifier} ${time} ${event === null}`;
             connection.eventTime = Date.parse(time);
             if (this.#delivered.delete(identifier)) {
                 return;
@@ -625,12 +619,9 @@ class WeirEventSource extends EventTarget {
                         data.lastIndexOf(',"time":'));
             }
         }
-        const message = new MessageEvent(type, {
+        this.dispatchEvent(new MessageEvent(type, {
             data, lastEventId: this.lastEventId, origin: this.#request.origin,
-        });
-
-        eventKeys.set(message, key);
-        this.dispatchEvent(message);
+        }));
     }
 
     #failIfFinal(error) {
@@ -654,7 +645,9 @@ class WeirEventSource extends EventTarget {
     }
 }
 
-// Attributes that tell which of the shown events a morph has removed.
+// Tells which content a morph has reset, and makes Turbo, htmx 4 and Idiomorph
+// skip the content that must stay. A container is an element whose children an
+// event changes.
 
 // The swap styles and Turbo actions that change the parent of their target.
 const OUTSIDE_SWAPS = ['beforebegin', 'afterend', 'outerHTML', 'outerMorph',
@@ -662,19 +655,65 @@ const OUTSIDE_SWAPS = ['beforebegin', 'afterend', 'outerHTML', 'outerMorph',
     'remove'];
 const MARK = 'weir-mark'; // see mark()
 
+const keepers = new Set();
+const hooked = new WeakSet();
+
 function mark(element) {
     element.toggleAttribute(MARK, true);
     return /** @type {Attr} */ (element.getAttributeNode(MARK));
 }
 
-function markSwap(target, swap) {
-    const outside = OUTSIDE_SWAPS.includes(swap.split(' ')[0]);
-
-    return mark(outside && target.parentElement || target);
+function containerOf(target, swap) {
+    return OUTSIDE_SWAPS.includes(swap.split(' ')[0]) && target.parentElement ||
+        target;
 }
 
-function areIntact(marks) {
-    return [...marks].every((it) => it.ownerElement?.isConnected);
+function mayMorph(old, rendered) {
+    if (![...keepers].some((keeps) => keeps(old, rendered))) {
+        return true;
+    }
+    for (const name of old.getAttributeNames()) {
+        if (!rendered.hasAttribute(name) &&
+            ![MARK, 'data-htmx-powered'].includes(name)) {
+            old.removeAttribute(name);
+        }
+    }
+    for (const it of rendered.attributes) {
+        if (old.getAttribute(it.name) !== it.value) {
+            old.setAttributeNode(/** @type {Attr} */ (it.cloneNode()));
+        }
+    }
+    return false;
+}
+
+function beforeTurboMorphs(event) {
+    const {newElement} = event.detail; // a removal has none
+
+    if (newElement && !event.defaultPrevented &&
+        !mayMorph(event.target, newElement)) {
+        event.preventDefault();
+    }
+}
+
+// Connects `keepers` to the libraries that the page has loaded by now.
+function hookLibraries() {
+    const {htmx, Idiomorph} = /** @type {any} */ (globalThis);
+    const callbacks = Idiomorph?.defaults?.callbacks;
+
+    addEventListener('turbo:before-morph-element', beforeTurboMorphs);
+    // htmx 4 ignores a second extension of the same name.
+    htmx?.registerExtension?.('weir-stream', {
+        htmx_before_morph_node: (/** @type {Element} */ old,
+            /** @type {any} */ {newNode}) => mayMorph(old, newNode),
+    });
+    if (callbacks && !hooked.has(callbacks)) {
+        const pageHook = callbacks.beforeNodeMorphed;
+
+        hooked.add(callbacks);
+        callbacks.beforeNodeMorphed =
+            (/** @type {Element} */ old, /** @type {Element} */ rendered) =>
+                pageHook?.(old, rendered) !== false && mayMorph(old, rendered);
+    }
 }
 
 // Reloads the page without running into an outage or a loop.
@@ -796,12 +835,12 @@ function render(html, target, swap, source) {
 // The parameters that say where a stream starts.
 const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete', 'until',
     'lastEventId'];
-const REMEMBERED_MAX = 1000; // events and marks, for each element
+const MARKS_MAX = 1000; // for each element
 
-function without(src, names) {
+function withoutToken(src) {
     const url = new URL(src, document.baseURI);
 
-    names.forEach((name) => url.searchParams.delete(name));
+    url.searchParams.delete('token');
     return url.href;
 }
 
@@ -809,7 +848,6 @@ function without(src, names) {
 class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     static observedAttributes = ['src', 'state', MARK];
     #source;
-    #probe;
     #reloads = new Map();
     #state = ''; // of the stream
     #stale = false;
@@ -821,19 +859,15 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     #restarts = 0;
     #restartTimer;
     #morphed = false; // and #update() has not yet run
-    #rewinds = 0;
-    #changed = false; // an event has come since the start from `src`
     #values = false; // the stream is known to have latest values
-    #reopening = false; // the listeners take the stream for open
+    #rewound = false; // a morph has caused a second start from this `src`
     #marks = new Set();
-    #shown = new Map();
-    #repeats = new Map();
+    #originals = new WeakMap();
 
     connectedCallback() {
         if (!this.#source || !this.#morphed &&
             this.getAttribute('src') !== this.#src) {
-            this.#forget();
-            this.#start();
+            this.#restart();
         } else {
             this.#start(this.#cursor, this.#src); // it was only moved
             queueMicrotask(() => this.#update());
@@ -851,7 +885,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     disconnectedCallback() {
         this.#cursor = this.#source?.lastEventId ?? '';
         this.#source?.close();
-        this.#probe?.close();
+        keepers.delete(this.#keeps);
         this.#targetWatch?.disconnect();
         clearTimeout(this.#restartTimer);
         // An element that was only moved still needs its reload.
@@ -870,82 +904,82 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
             return;
         }
         this.#morphed = false;
-        this.#stale &&= morphed || this.hasAttribute('state');
+        this.#stale &&= !morphed && this.hasAttribute('state');
         if (morphed) {
             this.#followMorph();
         } else if ((this.getAttribute('src') ?? '') !== this.#src) {
-            this.#forget();
-            this.#start();
+            this.#restart();
         }
         mark(this);
         this.#keepOutOfSnapshots();
         this.#showState();
     }
 
-    // A morph has put the server's HTML into the page. The element continues as
-    // in a new page, unless everything that it has shown is still there.
-    #followMorph() {
-        const src = this.getAttribute('src') ?? '';
-        const differs = (/** @type {string[]} */ ...ignored) =>
-            without(src, ignored) !== without(this.#src, ignored);
-        const sameUser = this.getAttribute('renew') === this.#renew;
-        const intact = this.#marks.size > 0 && areIntact(this.#marks);
-        const query = new URL(src, document.baseURI).searchParams;
-        const cursor = this.#source?.lastEventId;
+    #matches(element) {
+        return element.getAttribute('renew') === this.#renew &&
+            withoutToken(element.getAttribute('src') ?? '') ===
+                withoutToken(this.#src);
+    }
 
-        this.#stale &&= intact;
-        if (!sameUser || differs('token', ...STARTS)) {
-            this.#forget();
-            this.#start();
-        } else if (intact && cursor && differs(...STARTS)) {
-            this.#start(cursor); // with the new token
-        } else if (intact && !differs(...STARTS)) {
-            this.#src = src;
-        } else if (differs()) {
-            this.#rewind();
-        } else if (!this.#changed || query.get('last') === '0') {
-            this.#src = src;
-        } else if (this.#values || STARTS.some((name) => query.has(name))) {
-            this.#rewind();
-        } else {
-            this.#restartIfValues();
+    #query() {
+        return new URL(this.#src, document.baseURI).searchParams;
+    }
+
+    // Whether a new page would get past events from the stream. Otherwise the
+    // server renders them, and may have left one out on purpose.
+    #replays() {
+        const query = this.#query();
+
+        return this.#values || query.get('last') !== '0' &&
+            STARTS.some((name) => query.has(name));
+    }
+
+    #keeps = (old, rendered) => {
+        const original = this.#originals.get(old);
+
+        if (original === undefined) {
+            return false;
+        }
+        // A channel that had no value at the start looks like any other.
+        const mayBeValue = !original.trim() && old === this.#target() &&
+            /^(innerHTML|textContent)/.test(this.#swap());
+        const page = /** @type {ParentNode} */ (rendered.getRootNode());
+        const keeps = (this.#query().has('after') ? this.#rewound
+            : this.#replays() || mayBeValue) &&
+            rendered.innerHTML === original && old.innerHTML !== original &&
+            [...page.querySelectorAll(this.localName)]
+                .some((it) => this.#matches(it));
+
+        this.#morphed ||= old === this;
+        if (!keeps) {
+            this.#originals.delete(old);
+        }
+        return keeps;
+    };
+
+    // A morph has put the server's HTML into the page.
+    #followMorph() {
+        const wiped = this.#marks.size > 0 &&
+            ![...this.#marks].some((it) => it.ownerElement?.isConnected);
+
+        if (!this.#matches(this)) {
+            this.#restart();
+        } else if (wiped && this.#query().has('after') && !this.#rewound) {
+            // The HTML lacks the events after the cursor. One of them may cause
+            // a morph, so this happens only once, and then #keeps() applies.
+            this.#restart();
+            this.#rewound = true;
+        } else if (this.getAttribute('src') !== this.#src) { // a new token
+            this.#start(this.#replays() ? this.#source?.lastEventId : '');
         }
     }
 
-    // Starts from `src` again, and remembers what that may repeat.
-    #rewind() {
-        // A listener that morphs after `weir:open` must not cause a loop.
-        const reopening = this.#reopening || this.#state === 'open';
-
-        this.#rewinds++;
-        this.#repeats = new Map(this.#shown);
-        this.#start();
-        this.#reopening = reopening;
-    }
-
-    // Without a start in `src`, only latest values come again, and a new
-    // connection would lose other events. Values are those that precede `live`.
-    #restartIfValues() {
-        const url = new URL(without(this.#src, ['presence', 'batch', 'raw']));
-
-        url.searchParams.set('live', 'true');
-        this.#probe?.close();
-        const probe = this.#probe =
-            new WeirEventSource(url, {withCredentials: Boolean(this.#renew)});
-
-        this.#changed = false;
-        probe.addEventListener('live', () => probe.close());
-        probe.addEventListener('message', () => {
-            this.#values = true;
-            this.#rewind();
-        });
-    }
-
-    #forget() {
-        this.#values = false;
+    // Starts from `src`, as in a new page.
+    #restart() {
+        this.#values = this.#rewound = false;
         this.#marks.clear();
-        this.#shown.clear();
-        this.#repeats.clear();
+        this.#originals = new WeakMap();
+        this.#start();
     }
 
     #start(cursor = '', src = this.getAttribute('src') ?? '') {
@@ -955,8 +989,12 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.disconnectedCallback();
         if (cursor) {
             url.searchParams.set('lastEventId', cursor);
-        } else {
-            this.#changed = false;
+        }
+        // Without a start, the events that precede `live` are latest values.
+        let snapshot = !STARTS.some((name) => url.searchParams.has(name));
+
+        if (snapshot) {
+            url.searchParams.set('live', 'true');
         }
         // This may be a stored copy of a page from before a logout.
         if (!this.#src &&
@@ -971,16 +1009,19 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#source = source;
         this.#src = src;
         this.#renew = renew ?? null;
-        this.#reopening = false;
+        keepers.add(this.#keeps);
         mark(this);
-        this.#markTarget();
         this.#setState('connecting');
         this.#keepOutOfSnapshots();
         addEventListener('pagehide', this.#hide);
         source.addEventListener('renew',
             () => this.style.removeProperty('visibility'));
         source.addEventListener('open', () => this.#opened());
-        source.addEventListener('message', (event) => this.#show(event));
+        source.addEventListener('live', () => snapshot = false);
+        source.addEventListener('message', (event) => {
+            this.#values ||= snapshot;
+            this.#show(event);
+        });
         source.addEventListener('gap', (event) => this.#missed(event));
         source.addEventListener('isolation', (event) => {
             const {data} = /** @type {MessageEvent<string>} */ (event);
@@ -1037,10 +1078,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#state = 'open';
         this.#findTarget();
         this.#showState();
-        if (!this.#reopening) {
-            this.#tell('open', {});
-        }
-        this.#reopening = false;
+        this.#tell('open', {});
     }
 
     #target() {
@@ -1055,15 +1093,6 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     #swap() {
         return this.getAttribute('swap') ?? 'beforeend';
-    }
-
-    // A morph may skip the target before the first event has come.
-    #markTarget() {
-        const target = this.hasAttribute('target') && this.#target();
-
-        if (target) {
-            this.#addMarks([markSwap(target, this.#swap())]);
-        }
     }
 
     // Reports a missing target, until the page has it.
@@ -1089,36 +1118,23 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         return target;
     }
 
-    #addMarks(marks) {
-        marks.forEach((it) => this.#marks.add(it));
-        if (this.#marks.size > REMEMBERED_MAX) {
-            this.#marks = new Set([mark(this)]); // which no morph leaves intact
+    #track(container) {
+        // A morph of an ancestor's children leaves the ancestor's mark.
+        this.#marks.add(mark(container.contains(this) ? this : container));
+        if (this.#marks.size > MARKS_MAX) {
+            this.#marks = new Set([mark(this)]);
         }
-        return marks;
-    }
-
-    #remember(event) {
-        const key = eventKeys.get(event) ?? '';
-        const earlier = this.#repeats.get(key);
-        const parts = [...earlier ?? []];
-
-        this.#repeats.delete(key);
-        this.#shown.delete(key);
-        this.#shown.set(key, parts);
-        if (this.#shown.size > REMEMBERED_MAX) {
-            this.#shown.delete(this.#shown.keys().next().value ?? '');
+        if (!this.#originals.has(container)) {
+            this.#originals.set(container, container.innerHTML);
+            hookLibraries();
         }
-        return {earlier, parts};
     }
 
     #show(event) {
         const {data} = /** @type {MessageEvent<string>} */ (event);
-        const {earlier, parts} = this.#remember(event);
 
-        this.#changed = true;
         this.#keepOutOfSnapshots();
-        // Listeners hear of an event once. It has no parts if one canceled it.
-        if (earlier ? parts.length === 0 : !this.#tell('message', {data})) {
+        if (!this.#tell('message', {data})) {
             return;
         }
         const target = this.#findTarget();
@@ -1129,7 +1145,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
         try {
             if (target) {
-                const rendering = this.#render(data, target, parts);
+                const rendering = this.#render(data, target);
 
                 this.#setBroken(false);
                 rendering?.catch(fail);
@@ -1139,54 +1155,46 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         }
     }
 
-    #render(html, target, parts) {
+    #render(html, target) {
         const swap = this.#swap();
 
         if (swap !== 'textContent' && /^\s*<turbo-stream[\s>]/.test(html)) {
-            return this.#renderTurbo(html, target, parts);
-        }
-        if (parts[0] && areIntact(parts[0])) {
-            return undefined;
+            return this.#renderTurbo(html, target);
         }
         // Only htmx knows where out-of-band content goes.
-        parts[0] = this.#addMarks(swap !== 'none' ? [markSwap(target, swap)]
-            : /hx-swap-oob|<hx-partial/.test(html) ? [mark(this)] : []);
+        if (swap !== 'none' || /hx-swap-oob|<hx-partial/.test(html)) {
+            this.#track(swap === 'none' ? this : containerOf(target, swap));
+        }
         return render(html, target, swap, this);
     }
 
-    #renderTurbo(html, target, parts) {
+    #renderTurbo(html, target) {
         const {Turbo} = /** @type {{Turbo?: any}} */ (globalThis);
-        const rewinds = this.#rewinds;
-        let index = 0;
-        const prepare = (/** @type {any} */ event) => {
-            const {target: stream, detail} = event;
+        const originals = this.#originals;
+        const prepare = (/** @type {any} */ {detail}) => {
             const perform = detail?.render;
-            const part = index++;
 
-            if (parts[part] && areIntact(parts[part])) {
-                event.preventDefault();
-                return;
-            }
-            const marks = parts[part] = this.#markTurboTargets(stream);
-
-            // Turbo waits for the next frame, and a morph may come first.
+            // Turbo waits for the next frame, and #restart() may come first.
             if (perform) {
-                detail.render = (/** @type {Element} */ it) =>
-                    (rewinds === this.#rewinds || areIntact(marks)) &&
-                        perform(it);
+                detail.render = async (/** @type {any} */ stream) => {
+                    if (originals === this.#originals) {
+                        this.#trackTurboTargets(stream);
+                        await perform(stream);
+                    }
+                };
             }
         };
 
         if (!Turbo) {
             // If Turbo is still loading, it will find the element.
-            parts[0] = this.#addMarks([mark(this)]);
+            this.#track(this);
             render(html, target, this.#swap(), this);
             customElements.whenDefined('turbo-stream')
                 .then(() => this.#setBroken(false));
             if (!customElements.get('turbo-stream')) {
                 throw new Error('a <turbo-stream> needs Turbo');
             }
-            return undefined;
+            return;
         }
         addEventListener('turbo:before-stream-render', prepare);
         try {
@@ -1194,36 +1202,27 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         } finally {
             removeEventListener('turbo:before-stream-render', prepare);
         }
-        return undefined;
     }
 
-    #markTurboTargets(stream) {
-        if (!stream.target && !stream.targets) {
-            return [];
+    #trackTurboTargets(stream) {
+        if (stream.target || stream.targets) {
+            for (const it of stream.targetElements) {
+                this.#track(containerOf(it, stream.action));
+            }
         }
-        const marks = stream.targetElements.map(
-            (/** @type {Element} */ it) => markSwap(it, stream.action));
-
-        // An earlier part may be about to create the target.
-        return this.#addMarks(marks.length > 0 ? marks : [mark(this)]);
     }
 
     #missed(event) {
         const {reason} =
             JSON.parse(/** @type {MessageEvent<string>} */ (event).data);
-        // A new page would lack the erased events too, and get the same gap.
-        const lost = reason !== 'erased';
 
-        if (this.#remember(event).earlier) {
-            this.#stale ||= lost;
-            this.#showState();
-        } else if (lost) {
-            this.#repeats.clear();
+        // A new page would lack the erased events too, and get the same gap.
+        if (reason === 'erased') {
+            this.#tell('gap', {reason});
+        } else {
             this.#stale = true;
             this.#showState();
             this.#giveUp('gap', {reason});
-        } else {
-            this.#tell('gap', {reason});
         }
     }
 
@@ -1231,7 +1230,6 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         const {status, message, foreign} =
             /** @type {Event & StatusError} */ (event);
 
-        this.#reopening = false;
         if (this.#source?.readyState !== WeirEventSource.CLOSED) {
             this.#setState('connecting');
         } else if (status === 204) {

@@ -12,9 +12,6 @@ const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
 
 /** @typedef {import('./connection.js').Message} Message */
 
-/** @type {WeakMap<Event, string>} The same for each delivery of an event. */
-export const eventKeys = new WeakMap();
-
 export class WeirEventSource extends EventTarget {
     static CONNECTING = 0;
     static OPEN = 1;
@@ -392,15 +389,11 @@ export class WeirEventSource extends EventTarget {
         if (data === undefined) {
             return;
         }
-        let key = data;
-
         if (type === 'isolation') {
             this.#isolated = JSON.parse(data).isolated;
         } else if (type === 'message') {
             const {channel, event, identifier, time} = JSON.parse(data);
 
-            // The removal of a value can have that value's identifier.
-            key = `${identifier} ${time} ${event === null}`;
             connection.eventTime = Date.parse(time);
             if (this.#delivered.delete(identifier)) {
                 return;
@@ -417,12 +410,9 @@ export class WeirEventSource extends EventTarget {
                         data.lastIndexOf(',"time":'));
             }
         }
-        const message = new MessageEvent(type, {
+        this.dispatchEvent(new MessageEvent(type, {
             data, lastEventId: this.lastEventId, origin: this.#request.origin,
-        });
-
-        eventKeys.set(message, key);
-        this.dispatchEvent(message);
+        }));
     }
 
     /** @param {unknown} error */
