@@ -173,6 +173,8 @@ static void on_pong(struct link *l,
     }
     if (l->ping_count != 0 && pong->nonce == l->ping_count) {
         l->unanswered_ms = 0;
+        l->ping_due_ms = smaller(
+            l->ping_due_ms, l->ping_sent_ms + l->settings.ping_interval_ms / 2);
         l->lag_ms = now.mono_ms - l->ping_sent_ms;
         if (l->pong_count++ == 0 || l->lag_ms < l->distance_ms) {
             l->distance_ms = l->lag_ms;

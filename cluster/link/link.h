@@ -30,6 +30,9 @@ struct link;
 
 struct link_settings {
     uint64_t handshake_timeout_ms; /* until the peer's HELLO is here */
+
+    /* The next ping replaces one that has waited this long. After a response,
+     * the next one leaves in half the time, so that a fault shows sooner. */
     uint64_t ping_interval_ms;
     uint64_t silence_timeout_ms; /* without a chunk: the peer is dead */
     size_t output_bytes_max;     /* see above */

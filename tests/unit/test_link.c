@@ -659,9 +659,26 @@ TAP_CASE(pings_measure_the_lag_and_keep_the_link)
         (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
         tap_check(link_is_open(w.a.link));
         tap_equal(link_lag_ms(w.a.link), 40);
-        tap_equal(link_deadline_ms(w.a.link), ms + 1000);
+        tap_equal(link_deadline_ms(w.a.link), ms + 500);
     }
     tap_equal_text(bytes_text(w.a.seen), "H");
+    world_done(&w);
+}
+
+TAP_CASE(a_ping_has_the_whole_interval_for_its_response)
+{
+    struct world w;
+
+    open_both(&w);
+    for (uint64_t ms = 0; ms < 20000; ms = w.now.mono_ms) {
+        link_tick(w.a.link, w.now);
+        (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
+        tap_equal(link_deadline_ms(w.a.link), ms + 1000);
+        w.now.mono_ms = ms + 999;
+        (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
+        tap_equal(link_lag_ms(w.a.link), 999);
+        tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS));
+    }
     world_done(&w);
 }
 

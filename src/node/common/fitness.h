@@ -33,7 +33,7 @@
 
 #include "src/node/common/metrics.h"
 
-/* Trouble makes a node unfit after this time. It spans two pings of a link. */
+/* Trouble makes a node unfit after this time. It spans several pings. */
 #define FITNESS_TROUBLE_MS 4000
 
 /* A node tells its peers of a lag or a wait for the disk after these times. */
