@@ -182,9 +182,10 @@ static void void_parts(struct access *a, const struct access_scope *scope)
         parts |= (uint32_t)access_scope_overlaps(scope, &patterns[i]) << i;
     }
     if (parts != 0 && (scope->every_api || scope->api == s->client->api)) {
-        t->counts[t->number % ACCESS_COUNTS_MAX].readers +=
-            a->counted != t->number;
-        a->counted = t->number;
+        if (t->counting != NULL && a->counted != t->recent_count) {
+            t->counting->readers++;
+            a->counted = t->recent_count;
+        }
         access_question_add(a,
                             parts,
                             scope->user != 0 ? ACCESS_RECHECK_USER
@@ -238,30 +239,6 @@ void access_continue(struct shard *shard, size_t visits_max)
     shard->rows_to_recheck = left;
 }
 
-static uint64_t hash_of(const struct recheck *r)
-{
-    uint64_t hash = hash_seeded(r->api, hash_seeded(r->user, r->implied));
-
-    return r->every_api && !r->implied ? 0 : hash_seeded(r->pattern, hash) | 1;
-}
-
-const uint64_t *access_matched(const struct shard *shard,
-                               const struct recheck *recheck)
-{
-    const struct access_table *t = shard->accesses;
-    uint64_t hash = hash_of(recheck);
-
-    for (uint64_t i = 0; i < ACCESS_COUNTS_MAX; i++) {
-        const struct access_count *c =
-            &t->counts[(t->number - i) % ACCESS_COUNTS_MAX];
-
-        if (c->recheck == hash || c->recheck == 0) {
-            return c->recheck != 0 ? &c->readers : NULL;
-        }
-    }
-    return NULL;
-}
-
 void access_recheck(struct shard *shard, const struct recheck *recheck)
 {
     struct access_table *t = shard->accesses;
@@ -272,8 +249,6 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
 
     check(shard->slots_to_review == 0);
     access_continue(shard, SIZE_MAX);
-    t->counts[++t->number % ACCESS_COUNTS_MAX] =
-        (struct access_count){hash_of(recheck), 0};
     t->scope = (struct access_scope){.every_api = recheck->every_api,
                                      .user = access_scope_user(recheck->user)};
     if (recheck->api.len > 0) {
@@ -285,7 +260,7 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
         t->scope.pattern = channel_name_view(&t->pattern);
     }
     lambda_void_scope(&shard->modes, &t->scope);
-    access_call_recheck(shard, &t->scope, recheck->implied);
+    access_call_recheck(shard, &t->scope, recheck);
     shard->rechecked_ms = shard->now.wall_ms;
     if (t->scope.user != 0 || name.wildcard ||
         !void_channel(shard, recheck->pattern, &t->scope)) {

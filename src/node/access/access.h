@@ -63,12 +63,6 @@ void access_drop(struct subscription *s);
 void access_recheck(struct shard *shard, const struct recheck *recheck);
 void access_continue(struct shard *shard, size_t visits_max);
 
-/* How many readers the last application of `recheck` has matched, once its
- * review is done. NULL: the shard has forgotten it, or rechecked everything in
- * its place. */
-const uint64_t *access_matched(const struct shard *shard,
-                               const struct recheck *recheck);
-
 /* Between two steps: abort unless requests and questions are consistent. */
 void access_check(const struct shard *shard);
 

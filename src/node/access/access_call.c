@@ -128,29 +128,38 @@ static uint32_t user_of(const struct client *c)
     return access_scope_user(lease_user(&c->lease, &mode));
 }
 
-static void remember(struct shard *shard, const struct access_scope *scope)
+static uint64_t hash_of(const struct recheck *r)
+{
+    return hash_seeded(r->pattern, hash_seeded(r->api, hash_name(r->user)));
+}
+
+static void remember(struct shard *shard,
+                     const struct access_scope *scope,
+                     uint64_t hash)
 {
     struct access_table *t = shard->accesses;
     size_t slot = t->recent_count++ % ACCESS_RECENT_MAX;
-    struct access_recent *r = alloc_raw(sizeof(*r) + scope->pattern.len);
+    struct access_recent *r = alloc_zero(sizeof(*r) + scope->pattern.len);
     uint8_t *behind = (uint8_t *)(r + 1);
 
     r->scope = *scope;
     r->scope.pattern = bytes_keep(&behind, scope->pattern);
     r->api = apis_at(shard->options.config, scope->api)->api.mark;
     r->until_ms = shard->now.wall_ms + RECENT_MS;
+    r->hash = hash;
     if (t->recent[slot] != NULL) {
         t->overflow_until_ms =
             larger(t->overflow_until_ms, t->recent[slot]->until_ms);
         free(t->recent[slot]);
     }
-    t->recent[slot] = r;
+    t->counting = t->recent[slot] = r;
 }
 
 void access_call_recheck(struct shard *shard,
                          const struct access_scope *scope,
-                         bool implied)
+                         const struct recheck *recheck)
 {
+    shard->accesses->counting = NULL;
     list_each(node, &shard->accesses->requests)
     {
         struct pending_request *p =
@@ -164,11 +173,28 @@ void access_call_recheck(struct shard *shard,
             p->voided = true;
         }
     }
-    if (!implied && scope->every_api) { /* it stands for missed rechecks */
+    if (!recheck->implied && scope->every_api) { /* for missed rechecks */
         shard->accesses->overflow_until_ms = shard->now.wall_ms + RECENT_MS;
-    } else if (!implied) {
-        remember(shard, scope);
+    } else if (!recheck->implied) {
+        remember(shard, scope, hash_of(recheck));
     }
+}
+
+const uint64_t *access_call_matched(const struct shard *shard,
+                                    const struct recheck *recheck)
+{
+    const struct access_table *t = shard->accesses;
+    uint64_t hash = hash_of(recheck);
+
+    for (size_t i = 1; i <= smaller(t->recent_count, ACCESS_RECENT_MAX); i++) {
+        const struct access_recent *r =
+            t->recent[(t->recent_count - i) % ACCESS_RECENT_MAX];
+
+        if (r->hash == hash) {
+            return r->until_ms > t->overflow_until_ms ? &r->readers : NULL;
+        }
+    }
+    return NULL;
 }
 
 bool access_call_was_rechecked(const struct client *c,

@@ -5,6 +5,7 @@
 #define NODE_ACCESS_ACCESS_CALL_H
 
 #include "src/node/auth/access_scope.h"
+#include "src/node/auth/recheck_log.h"
 #include "src/node/client/pending.h"
 
 struct handler_run;
@@ -39,7 +40,13 @@ bool access_call_is_void(const struct client *c);
 /* Void the decisions that requests await, and remember a requested recheck. */
 void access_call_recheck(struct shard *shard,
                          const struct access_scope *scope,
-                         bool implied);
+                         const struct recheck *recheck);
+
+/* How many readers a requested recheck has matched when it was last applied.
+ * The count is complete when the shard's review is done. NULL: the shard has
+ * forgotten it, or may have rechecked everything in its place. */
+const uint64_t *access_call_matched(const struct shard *shard,
+                                    const struct recheck *recheck);
 
 /* Whether a requested recheck of the last week has covered the pattern, for
  * `user` or for the connection's. `unknown` is the result if there were too

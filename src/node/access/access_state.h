@@ -30,7 +30,7 @@ struct access {
     struct access_question *question; /* NULL: no part is void */
     uint64_t principal;               /* resume_denial_principal() */
     size_t row;
-    uint64_t counted; /* the number of the last recheck that counted it */
+    size_t counted; /* `recent_count` when a recheck last counted it */
 
     /* See access.h. It is due at MOMENT_NEVER if the handler has allowed the
      * current credential, and leaves the heap when its time has passed. */
@@ -49,14 +49,10 @@ struct access_recent {
     struct access_scope scope; /* its pattern is in the same allocation */
     uint64_t api;              /* the mark, which outlasts a reload */
     uint64_t until_ms;
-};
 
-#define ACCESS_COUNTS_MAX 256
-
-/* The readers that one recheck has matched. They are counted as it is applied,
- * because denied ones may have left when its survey arrives. */
-struct access_count {
-    uint64_t recheck; /* its hash; 0: none, or it stands for missed ones */
+    /* Readers are counted as the recheck is applied, because denied ones may
+     * have left when its survey arrives and looks for this hash. */
+    uint64_t hash;
     uint64_t readers;
 };
 
@@ -71,9 +67,7 @@ struct access_table {
     /* The recheck that access_continue() applies, and its pattern's text. */
     struct access_scope scope;
     struct channel_name pattern;
-
-    struct access_count counts[ACCESS_COUNTS_MAX]; /* a ring, by `number` */
-    uint64_t number;                               /* of the last recheck */
+    struct access_recent *counting; /* NULL: it is not a requested one */
 
     struct access_recent *recent[ACCESS_RECENT_MAX]; /* a ring of rechecks */
     size_t recent_count;

@@ -11,6 +11,7 @@
 #include "proto/http/http_request.h"
 #include "proto/json/json_edit.h"
 #include "src/node/access/access.h"
+#include "src/node/access/access_call.h"
 #include "src/node/access/access_log.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/grant_user.h"
@@ -61,7 +62,7 @@ static bool step(struct shard *shard, struct survey_part *part)
     if (shard_is_reviewing(shard)) {
         return false; /* the count is not complete */
     }
-    print_count(access_matched(shard, &recheck), &part->out);
+    print_count(access_call_matched(shard, &recheck), &part->out);
     return true;
 }
 
