@@ -465,7 +465,9 @@ bool link_is_late(const struct link *l, uint64_t now_ms)
 
 bool link_is_stalled(const struct link *l, uint64_t now_ms)
 {
-    return link_is_late(l, now_ms) && now_ms >= l->fed_ms + LINK_LATE_MS;
+    return l->unanswered_ms != 0 &&
+           now_ms >= larger(l->unanswered_ms + LINK_STALL_MS,
+                            l->fed_ms + LINK_LATE_MS);
 }
 
 bool link_is_open(const struct link *l)

@@ -151,8 +151,11 @@ uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
 /* A link is *late* from when a ping has waited LINK_LATE_MS until the newest
  * ping gets its response. It is *stalled* if nothing has arrived for that long
- * either. */
+ * either, and the ping has waited LINK_STALL_MS. After four seconds of packet
+ * loss, TCP needs over six to deliver a ping. A shorter time would let that
+ * isolate a node. */
 #define LINK_LATE_MS 2000
+#define LINK_STALL_MS 3000
 bool link_is_late(const struct link *l, uint64_t now_ms);
 bool link_is_stalled(const struct link *l, uint64_t now_ms);
 

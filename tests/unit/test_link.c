@@ -735,10 +735,12 @@ TAP_CASE(a_link_is_late_until_its_newest_ping_gets_a_response)
     link_tick(w.a.link, w.now);
     (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
     tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS - 1));
-    tap_check(link_is_stalled(w.a.link, w.now.mono_ms + LINK_LATE_MS));
+    tap_check(link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS));
+    tap_check(!link_is_stalled(w.a.link, w.now.mono_ms + LINK_STALL_MS - 1));
+    tap_check(link_is_stalled(w.a.link, w.now.mono_ms + LINK_STALL_MS));
 
     /* Any bytes end a stall, even if they complete no chunk. */
-    w.now.mono_ms += 1;
+    w.now.mono_ms += LINK_STALL_MS - LINK_LATE_MS + 1;
     part = bytes_of(link_output(w.b.link).data, 1);
     tap_equal(link_feed(w.a.link, w.now, part, NULL, NULL), 0);
     link_output_sent(w.b.link, part.len);
