@@ -659,6 +659,9 @@ const MARK = 'weir-mark'; // see mark()
 
 const keepers = new Set();
 const hooked = new WeakSet();
+const POWERED = 'data-htmx-powered'; // htmx 4 adds it
+const submitted = new WeakSet();
+let inert;
 
 function mark(element) {
     element.toggleAttribute(MARK, true);
@@ -670,29 +673,76 @@ function containerOf(target, swap) {
         target;
 }
 
-function mayMorph(old, rendered) {
+function serverHtml(container, originals) {
+    const selector = `[${MARK}], [${POWERED}]`;
+    const changed = container.querySelectorAll(selector);
+
+    if (changed.length === 0) {
+        return container.innerHTML;
+    }
+    inert ??= document.implementation.createHTMLDocument();
+    const copy = inert.importNode(container, true);
+
+    copy.querySelectorAll(selector).forEach((it, i) => {
+        const original = originals.get(changed[i]);
+
+        it.removeAttribute(MARK);
+        it.removeAttribute(POWERED);
+        if (original !== undefined) {
+            it.innerHTML = original;
+        }
+    });
+    return copy.innerHTML;
+}
+
+function followForm({type, target}) {
+    if (type === 'submit') {
+        submitted.add(target);
+    } else {
+        submitted.delete(target.form);
+    }
+}
+
+function resetSubmittedForms(container) {
+    const permanent = '[data-turbo-permanent], [hx-preserve]';
+
+    for (const form of [container, ...container.querySelectorAll('form')]) {
+        if (submitted.delete(form) && !form.closest(permanent) &&
+            !form.querySelector(permanent)) {
+            // A field named "reset" would hide the method.
+            HTMLFormElement.prototype.reset.call(form);
+        }
+    }
+}
+
+function mayMorph(old, rendered, mayChange) {
     if (![...keepers].some((keeps) => keeps(old, rendered))) {
         return true;
     }
     for (const name of old.getAttributeNames()) {
-        if (!rendered.hasAttribute(name) &&
-            ![MARK, 'data-htmx-powered'].includes(name)) {
+        if (!rendered.hasAttribute(name) && ![MARK, POWERED].includes(name) &&
+            mayChange(name, 'remove')) {
             old.removeAttribute(name);
         }
     }
     for (const it of rendered.attributes) {
-        if (old.getAttribute(it.name) !== it.value) {
+        if (old.getAttribute(it.name) !== it.value &&
+            mayChange(it.name, 'update')) {
             old.setAttributeNode(/** @type {Attr} */ (it.cloneNode()));
         }
     }
+    resetSubmittedForms(old);
     return false;
 }
 
 function beforeTurboMorphs(event) {
-    const {newElement} = event.detail; // a removal has none
+    const {target, detail: {newElement}} = event; // a removal has none
 
     if (newElement && !event.defaultPrevented &&
-        !mayMorph(event.target, newElement)) {
+        !mayMorph(target, newElement, (attributeName, mutationType) =>
+            target.dispatchEvent(new CustomEvent('turbo:before-morph-attribute',
+                {bubbles: true, cancelable: true, composed: true,
+                    detail: {attributeName, mutationType}})))) {
         event.preventDefault();
     }
 }
@@ -702,11 +752,15 @@ function hookLibraries() {
     const {htmx, Idiomorph} = /** @type {any} */ (globalThis);
     const callbacks = Idiomorph?.defaults?.callbacks;
 
+    addEventListener('submit', followForm, {capture: true});
+    addEventListener('input', followForm, {capture: true});
     addEventListener('turbo:before-morph-element', beforeTurboMorphs);
     // htmx 4 ignores a second extension of the same name.
     htmx?.registerExtension?.('weir-stream', {
         htmx_before_morph_node: (/** @type {Element} */ old,
-            /** @type {any} */ {newNode}) => mayMorph(old, newNode),
+            /** @type {any} */ {newNode}) => mayMorph(old, newNode,
+            (name) => !htmx.config.morphIgnore?.some(
+                (/** @type {string} */ prefix) => name.startsWith(prefix))),
     });
     if (callbacks && !hooked.has(callbacks)) {
         const pageHook = callbacks.beforeNodeMorphed;
@@ -714,7 +768,9 @@ function hookLibraries() {
         hooked.add(callbacks);
         callbacks.beforeNodeMorphed =
             (/** @type {Element} */ old, /** @type {Element} */ rendered) =>
-                pageHook?.(old, rendered) !== false && mayMorph(old, rendered);
+                pageHook?.(old, rendered) !== false && mayMorph(old, rendered,
+                    (name, type) => callbacks.beforeAttributeUpdated?.(
+                        name, old, type) !== false);
     }
 }
 
@@ -937,7 +993,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #keeps = (old, rendered) => {
-        const original = this.#originals.get(old);
+        const originals = this.#originals;
+        const original = originals.get(old);
 
         if (original === undefined) {
             return false;
@@ -954,15 +1011,24 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
         this.#morphed ||= old === this;
         if (!keeps) {
-            this.#originals.delete(old);
+            originals.delete(old);
+            return false;
         }
-        return keeps;
+        // The morph may yet give this `src` to another element, which then
+        // reads the events itself.
+        queueMicrotask(() => {
+            if (old.isConnected && (!this.isConnected || !this.#matches(this) ||
+                originals !== this.#originals)) {
+                render(original, old, 'innerHTML', old);
+            }
+        });
+        return true;
     };
 
     // A morph has put the server's HTML into the page.
     #followMorph() {
-        const wiped = this.#marks.size > 0 &&
-            ![...this.#marks].some((it) => it.ownerElement?.isConnected);
+        const wiped =
+            [...this.#marks].some((it) => !it.ownerElement?.isConnected);
 
         if (!this.#matches(this)) {
             this.#restart();
@@ -1012,6 +1078,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#src = src;
         this.#renew = renew ?? null;
         keepers.add(this.#keeps);
+        hookLibraries();
         mark(this);
         this.#setState('connecting');
         this.#keepOutOfSnapshots();
@@ -1121,13 +1188,20 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #track(container) {
+        // A mark would keep a container that an event has removed in memory.
+        for (const it of this.#marks) {
+            if (it.ownerElement?.isConnected === false) {
+                this.#marks.delete(it);
+            }
+        }
         // A morph of an ancestor's children leaves the ancestor's mark.
         this.#marks.add(mark(container.contains(this) ? this : container));
         if (this.#marks.size > MARKS_MAX) {
             this.#marks = new Set([mark(this)]);
         }
         if (!this.#originals.has(container)) {
-            this.#originals.set(container, container.innerHTML);
+            this.#originals.set(container,
+                serverHtml(container, this.#originals));
             hookLibraries();
         }
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The element <weir-stream>, which shows the events of a stream as HTML.
 import {WeirEventSource} from './event_source.js';
-import {MARK, containerOf, hookLibraries, keepers, mark} from './morph.js';
+import {MARK, containerOf, hookLibraries, keepers, mark, serverHtml}
+    from './morph.js';
 import {loadType, reload} from './reload.js';
 import {render} from './render.js';
 import {backoff} from './timing.js';
@@ -134,7 +135,8 @@ export class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
      * @param {Element} rendered
      */
     #keeps = (old, rendered) => {
-        const original = this.#originals.get(old);
+        const originals = this.#originals;
+        const original = originals.get(old);
 
         if (original === undefined) {
             return false;
@@ -151,15 +153,24 @@ export class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
         this.#morphed ||= old === this;
         if (!keeps) {
-            this.#originals.delete(old);
+            originals.delete(old);
+            return false;
         }
-        return keeps;
+        // The morph may yet give this `src` to another element, which then
+        // reads the events itself.
+        queueMicrotask(() => {
+            if (old.isConnected && (!this.isConnected || !this.#matches(this) ||
+                originals !== this.#originals)) {
+                render(original, old, 'innerHTML', old);
+            }
+        });
+        return true;
     };
 
     // A morph has put the server's HTML into the page.
     #followMorph() {
-        const wiped = this.#marks.size > 0 &&
-            ![...this.#marks].some((it) => it.ownerElement?.isConnected);
+        const wiped =
+            [...this.#marks].some((it) => !it.ownerElement?.isConnected);
 
         if (!this.#matches(this)) {
             this.#restart();
@@ -209,6 +220,7 @@ export class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#src = src;
         this.#renew = renew ?? null;
         keepers.add(this.#keeps);
+        hookLibraries();
         mark(this);
         this.#setState('connecting');
         this.#keepOutOfSnapshots();
@@ -326,13 +338,20 @@ export class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     /** @param {Element} container One that an event is about to change. */
     #track(container) {
+        // A mark would keep a container that an event has removed in memory.
+        for (const it of this.#marks) {
+            if (it.ownerElement?.isConnected === false) {
+                this.#marks.delete(it);
+            }
+        }
         // A morph of an ancestor's children leaves the ancestor's mark.
         this.#marks.add(mark(container.contains(this) ? this : container));
         if (this.#marks.size > MARKS_MAX) {
             this.#marks = new Set([mark(this)]);
         }
         if (!this.#originals.has(container)) {
-            this.#originals.set(container, container.innerHTML);
+            this.#originals.set(container,
+                serverHtml(container, this.#originals));
             hookLibraries();
         }
     }

@@ -15,6 +15,11 @@ export const MARK = 'weir-mark'; // see mark()
  */
 export const keepers = new Set();
 const hooked = new WeakSet();
+const POWERED = 'data-htmx-powered'; // htmx 4 adds it
+/** @type {WeakSet<EventTarget>} Forms without input since they were sent. */
+const submitted = new WeakSet();
+/** @type {Document | undefined} Copies in it load nothing and run no code. */
+let inert;
 
 /**
  * A morph removes the mark, since the server's HTML lacks it, unless it leaves
@@ -36,35 +41,94 @@ export function containerOf(target, swap) {
 }
 
 /**
+ * The HTML inside `container`, without what events and htmx have changed.
+ * @param {Element} container
+ * @param {WeakMap<Element, string>} originals That of the changed containers.
+ */
+export function serverHtml(container, originals) {
+    const selector = `[${MARK}], [${POWERED}]`;
+    const changed = container.querySelectorAll(selector);
+
+    if (changed.length === 0) {
+        return container.innerHTML;
+    }
+    inert ??= document.implementation.createHTMLDocument();
+    const copy = inert.importNode(container, true);
+
+    copy.querySelectorAll(selector).forEach((it, i) => {
+        const original = originals.get(changed[i]);
+
+        it.removeAttribute(MARK);
+        it.removeAttribute(POWERED);
+        if (original !== undefined) {
+            it.innerHTML = original;
+        }
+    });
+    return copy.innerHTML;
+}
+
+/** @param {any} event */
+function followForm({type, target}) {
+    if (type === 'submit') {
+        submitted.add(target);
+    } else {
+        submitted.delete(target.form);
+    }
+}
+
+/**
+ * The morph would have emptied them, and their text could be sent twice.
+ * @param {Element} container
+ */
+function resetSubmittedForms(container) {
+    const permanent = '[data-turbo-permanent], [hx-preserve]';
+
+    for (const form of [container, ...container.querySelectorAll('form')]) {
+        if (submitted.delete(form) && !form.closest(permanent) &&
+            !form.querySelector(permanent)) {
+            // A field named "reset" would hide the method.
+            HTMLFormElement.prototype.reset.call(form);
+        }
+    }
+}
+
+/**
  * Returns false if the library must skip `old`. Its attributes are then copied
  * here, since Turbo and Idiomorph cannot skip only the children.
  * @param {Element} old
  * @param {Element} rendered
+ * @param {(name: string, type: string) => boolean} mayChange Asks the hook
+ *     with which the page protects an attribute from that library.
  */
-function mayMorph(old, rendered) {
+function mayMorph(old, rendered, mayChange) {
     if (![...keepers].some((keeps) => keeps(old, rendered))) {
         return true;
     }
     for (const name of old.getAttributeNames()) {
-        if (!rendered.hasAttribute(name) &&
-            ![MARK, 'data-htmx-powered'].includes(name)) {
+        if (!rendered.hasAttribute(name) && ![MARK, POWERED].includes(name) &&
+            mayChange(name, 'remove')) {
             old.removeAttribute(name);
         }
     }
     for (const it of rendered.attributes) {
-        if (old.getAttribute(it.name) !== it.value) {
+        if (old.getAttribute(it.name) !== it.value &&
+            mayChange(it.name, 'update')) {
             old.setAttributeNode(/** @type {Attr} */ (it.cloneNode()));
         }
     }
+    resetSubmittedForms(old);
     return false;
 }
 
 /** @param {any} event */
 function beforeTurboMorphs(event) {
-    const {newElement} = event.detail; // a removal has none
+    const {target, detail: {newElement}} = event; // a removal has none
 
     if (newElement && !event.defaultPrevented &&
-        !mayMorph(event.target, newElement)) {
+        !mayMorph(target, newElement, (attributeName, mutationType) =>
+            target.dispatchEvent(new CustomEvent('turbo:before-morph-attribute',
+                {bubbles: true, cancelable: true, composed: true,
+                    detail: {attributeName, mutationType}})))) {
         event.preventDefault();
     }
 }
@@ -74,11 +138,15 @@ export function hookLibraries() {
     const {htmx, Idiomorph} = /** @type {any} */ (globalThis);
     const callbacks = Idiomorph?.defaults?.callbacks;
 
+    addEventListener('submit', followForm, {capture: true});
+    addEventListener('input', followForm, {capture: true});
     addEventListener('turbo:before-morph-element', beforeTurboMorphs);
     // htmx 4 ignores a second extension of the same name.
     htmx?.registerExtension?.('weir-stream', {
         htmx_before_morph_node: (/** @type {Element} */ old,
-            /** @type {any} */ {newNode}) => mayMorph(old, newNode),
+            /** @type {any} */ {newNode}) => mayMorph(old, newNode,
+            (name) => !htmx.config.morphIgnore?.some(
+                (/** @type {string} */ prefix) => name.startsWith(prefix))),
     });
     if (callbacks && !hooked.has(callbacks)) {
         const pageHook = callbacks.beforeNodeMorphed;
@@ -86,6 +154,8 @@ export function hookLibraries() {
         hooked.add(callbacks);
         callbacks.beforeNodeMorphed =
             (/** @type {Element} */ old, /** @type {Element} */ rendered) =>
-                pageHook?.(old, rendered) !== false && mayMorph(old, rendered);
+                pageHook?.(old, rendered) !== false && mayMorph(old, rendered,
+                    (name, type) => callbacks.beforeAttributeUpdated?.(
+                        name, old, type) !== false);
     }
 }
