@@ -52,6 +52,7 @@ int million_threads_name(pthread_t thread, const char *name)
     MILLION_REPLACES(pthread_setname_np);
 int million_threads_join(pthread_t thread, void **ret)
     MILLION_REPLACES(pthread_join);
+int million_threads_detach(pthread_t thread) MILLION_REPLACES(pthread_detach);
 int million_threads_await(pthread_cond_t *condition,
                           pthread_mutex_t *mutex,
                           const struct timespec *until)
@@ -242,6 +243,13 @@ int million_threads_join(pthread_t thread, void **ret)
     while (!all[thread].done) {
         await(&all[thread], UINT64_MAX);
     }
+    return 0;
+}
+
+/* All coroutines share one real thread, which can be detached only once. */
+int million_threads_detach(pthread_t thread)
+{
+    (void)thread;
     return 0;
 }
 
