@@ -20,7 +20,8 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios %D%/large_log \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/million %D%/narrowed %D%/syncs %D%/unconfirmed \
+	%D%/million %D%/million.json %D%/narrowed %D%/narrowed.json \
+	%D%/recorded.py %D%/syncs %D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
@@ -70,21 +71,23 @@ LATEST_OPTIONS =
 bench-latest: all
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/latest $(LATEST_OPTIONS)
 
-# What filters and paced values save; NARROWED_OPTIONS names a part of
-# tests/bench/narrowed.
+# For the benchmarks that compare their figures with recorded ones.
+RECORDED_ENVIRONMENT = $(AM_TESTS_ENVIRONMENT) \
+	BUDGET_FLAGS='$(BUILD_CFLAGS) $(LTO_CFLAGS) $(CFLAGS)'
+
+# What filters and paced values save; see tests/bench/narrowed --help for
+# NARROWED_OPTIONS.
 NARROWED_OPTIONS =
 .PHONY: bench-narrowed
 bench-narrowed: all
-	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/narrowed $(NARROWED_OPTIONS)
+	@$(RECORDED_ENVIRONMENT) $(srcdir)/%D%/narrowed $(NARROWED_OPTIONS)
 
 # Instruction counts against budget.json; BUDGET_OPTIONS=--write renews it.
 BUDGET_OPTIONS =
 .PHONY: budget
 budget:
 	@$(MAKE) $(AM_MAKEFLAGS) -s $(BUDGET_TARGETS)
-	@$(AM_TESTS_ENVIRONMENT) \
-	  BUDGET_FLAGS='$(BUILD_CFLAGS) $(LTO_CFLAGS) $(CFLAGS)' \
-	  $(srcdir)/%D%/budget $(BUDGET_OPTIONS)
+	@$(RECORDED_ENVIRONMENT) $(srcdir)/%D%/budget $(BUDGET_OPTIONS)
 
 # Built when asked for: make tests/bench/bench_log. bench_json needs the Debian
 # package libjson-c-dev.
@@ -130,4 +133,4 @@ MILLION_OPTIONS =
 .PHONY: million
 million: all
 	@$(MAKE) $(AM_MAKEFLAGS) -s $(BENCH_MILLION) $(BENCH_MILLION_REAL)
-	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/million $(MILLION_OPTIONS)
+	@$(RECORDED_ENVIRONMENT) $(srcdir)/%D%/million $(MILLION_OPTIONS)
