@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node's file says for the whole cluster: the default API, its
  * namespaces, sinks and functions. A node remembers what its file has said, and
- * what is new there, or gone, is what the operator has done since. */
+ * what is new there, or gone, is what the operator has done since.
+ *
+ * If the whole file always won, a restart would undo `weir apply`. If only the
+ * first start read it, edits would do nothing. The cost of applying only its
+ * changes is that a file can differ from what is in force. */
 #ifndef CONFIG_CONTROL_PLANE_PLANE_FILE_H
 #define CONFIG_CONTROL_PLANE_PLANE_FILE_H
 

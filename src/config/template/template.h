@@ -9,6 +9,10 @@
  * return bool leave a sentence in `why` with false: "FILE:LINE: LogicalId:
  * ...".
  *
+ * A template should apply without edits, but never create a different API than
+ * it describes. So weir ignores other services, with a note that users must
+ * read, but rejects unknown AppSync features.
+ *
  * Rules that doc/aws/templates.md leaves out:
  *
  * - The sections are Parameters, Mappings, Conditions, Resources, Outputs,

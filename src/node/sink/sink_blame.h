@@ -4,7 +4,11 @@
  *
  * An event is to blame when it fails, a later request succeeds, and the event
  * then fails again. A success before its first failure proves nothing, because
- * every outage begins that way. */
+ * every outage begins that way.
+ *
+ * A sink parks an event only if the endpoint responds with a rejection. Parking
+ * after any failure would park everything during an outage. The cost is that an
+ * event that crashes the endpoint is retried forever. */
 #ifndef NODE_SINK_SINK_BLAME_H
 #define NODE_SINK_SINK_BLAME_H
 

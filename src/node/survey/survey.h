@@ -14,7 +14,12 @@
  * missing, with the reason "unsupported".
  *
  * A shard works on surveys for at most a millisecond per turn, and for about a
- * third of its time while it is busy. */
+ * third of its time while it is busy.
+ *
+ * Questions travel over the links, because a client cannot always reach every
+ * node, and nodes then need no credentials for each other. Replicating lists of
+ * connections would cost traffic while nobody looks. The cost is that a frozen
+ * node delays a response until the timeout. */
 #ifndef NODE_SURVEY_SURVEY_H
 #define NODE_SURVEY_SURVEY_H
 
