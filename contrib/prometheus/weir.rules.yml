@@ -60,10 +60,13 @@ groups:
           description: >-
             Both nodes run and have other links. Check the network between them.
 
+      # Once Prometheus has lost its connection, it cannot get a new one.
       - alert: WeirOutOfDescriptors
         expr: >-
-          process_max_fds - process_open_fds < 8
-          and on (job, instance) weir_ready
+          last_over_time(process_max_fds[10m])
+          - last_over_time(process_open_fds[10m]) < 8
+          and on (job, instance) last_over_time(weir_ready[10m])
+          and on (job, instance) up
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} is out of file descriptors'
