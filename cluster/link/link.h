@@ -31,8 +31,8 @@ struct link;
 struct link_settings {
     uint64_t handshake_timeout_ms; /* until the peer's HELLO is here */
 
-    /* The next ping replaces one that has waited this long. After a response,
-     * the next one leaves in half the time, so that a fault shows sooner. */
+    /* How long a link waits for a response before it sends the next ping. While
+     * responses arrive, it pings twice as often, to notice a fault sooner. */
     uint64_t ping_interval_ms;
     uint64_t silence_timeout_ms; /* without a chunk: the peer is dead */
     size_t output_bytes_max;     /* see above */
@@ -151,9 +151,10 @@ uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
 /* A link is *late* from when a ping has waited LINK_LATE_MS until the newest
  * ping gets its response. It is *stalled* if nothing has arrived for that long
- * either, and the ping has waited LINK_STALL_MS. After four seconds of packet
- * loss, TCP needs over six to deliver a ping. A shorter time would let that
- * isolate a node. */
+ * either, and the ping has waited LINK_STALL_MS.
+ *
+ * After four seconds of packet loss, TCP needs over six seconds to deliver a
+ * ping. With a shorter LINK_STALL_MS, such a loss would isolate the node. */
 #define LINK_LATE_MS 2000
 #define LINK_STALL_MS 3000
 bool link_is_late(const struct link *l, uint64_t now_ms);

@@ -747,7 +747,8 @@ function beforeTurboMorphs(event) {
     }
 }
 
-// Connects `keepers` to the libraries that the page has loaded by now.
+// Connects `keepers` to the libraries that the page has loaded by now, and
+// starts to record submitted forms.
 function hookLibraries() {
     const {htmx, Idiomorph} = /** @type {any} */ (globalThis);
     const callbacks = Idiomorph?.defaults?.callbacks;
@@ -1078,7 +1079,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#src = src;
         this.#renew = renew ?? null;
         keepers.add(this.#keeps);
-        hookLibraries();
+        hookLibraries(); // a form can be submitted before the first event
         mark(this);
         this.#setState('connecting');
         this.#keepOutOfSnapshots();

@@ -220,7 +220,7 @@ export class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#src = src;
         this.#renew = renew ?? null;
         keepers.add(this.#keeps);
-        hookLibraries();
+        hookLibraries(); // a form can be submitted before the first event
         mark(this);
         this.#setState('connecting');
         this.#keepOutOfSnapshots();

@@ -43,7 +43,8 @@ export function containerOf(target, swap) {
 /**
  * The HTML inside `container`, without what events and htmx have changed.
  * @param {Element} container
- * @param {WeakMap<Element, string>} originals That of the changed containers.
+ * @param {WeakMap<Element, string>} originals The server's HTML for containers
+ *     that events have changed.
  */
 export function serverHtml(container, originals) {
     const selector = `[${MARK}], [${POWERED}]`;
@@ -77,7 +78,8 @@ function followForm({type, target}) {
 }
 
 /**
- * The morph would have emptied them, and their text could be sent twice.
+ * A morph would have emptied these forms. If they kept their text, the user
+ * might send it twice.
  * @param {Element} container
  */
 function resetSubmittedForms(container) {
@@ -133,7 +135,8 @@ function beforeTurboMorphs(event) {
     }
 }
 
-// Connects `keepers` to the libraries that the page has loaded by now.
+// Connects `keepers` to the libraries that the page has loaded by now, and
+// starts to record submitted forms.
 export function hookLibraries() {
     const {htmx, Idiomorph} = /** @type {any} */ (globalThis);
     const callbacks = Idiomorph?.defaults?.callbacks;
