@@ -30,6 +30,12 @@ SCP = """#!/bin/bash
 target=${!#}
 exec cp "${@:1:$#-1}" "/run/hosts/${target%%:*}${target#*:}"
 """
+# A real service shares no core with its users or with other tests. A kernel
+# that divides the CPU by session reads the priority from `autogroup`.
+PRIORITY = """
+[ ! -e /proc/self/autogroup ] || echo -15 >/proc/self/autogroup
+exec nice -n -15 "$@"
+"""
 
 
 class Host:
@@ -90,9 +96,9 @@ class Host:
     def spawn(self, *words):
         """Starts the machine's one service."""
         self.service = subprocess.Popen(
-            self.inside(*words), stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-            start_new_session=True)
+            self.inside("sh", "-c", PRIORITY, "service", *words),
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE, start_new_session=True)
         self.output = Output(self.service.stdout)
         self.errors = Output(self.service.stderr)
 
