@@ -19,7 +19,9 @@
  * Any other node copies such an event from a holder's disk. So a round ends the
  * doubt if every holder responds, and this log has all that the linked peers
  * have received. If a holder was forgotten, or the log does not know its
- * holders, every member must respond.
+ * holders, every member must respond. If the holders are running, the doubt
+ * usually ends while the node starts. Otherwise it lasts, also across restarts,
+ * until each holder has returned or the cluster has forgotten it.
  *
  * Recording the holders costs one LMDB commit when a link opens or closes.
  * After a failed write, the node stores that write's eager events before any of
