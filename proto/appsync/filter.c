@@ -18,9 +18,11 @@
 /* Longer numbers are compared as they are written. */
 #define NUMBER_BYTES_MAX 63
 
-/* A member takes at least five bytes, as in "":0, with its comma. So a table
- * with a slot for every four bytes always has a free one. */
-#define BYTES_PER_SLOT 4
+/* The first size of an event's table, which suits most events. */
+#define SLOTS_MIN 32
+
+/* The hash of a name has this bit if the name has a dot. */
+#define NAME_DOTTED UINT64_C(2)
 
 /* An error message leaves out a member's name that is longer than this. */
 #define NAME_SHOWN_MAX 64
@@ -49,9 +51,8 @@ static uint64_t hash_number(struct bytes raw, uint64_t seed)
     return hash_typed(JSON_NUMBER, bytes_of(&number, sizeof(number)), seed);
 }
 
-/* Of a name, or of the value that begins with `token`. It is 0 for an array or
- * an object. */
-static uint64_t hash_token(struct json_token token, uint64_t seed)
+/* Of the value that begins with `token`. It is 0 for an array or an object. */
+static uint64_t hash_value(struct json_token token, uint64_t seed)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = token.raw.len};
 
@@ -67,58 +68,191 @@ static uint64_t hash_token(struct json_token token, uint64_t seed)
                : 0;
 }
 
-/* The member with that name, or else the free slot where it belongs. */
-static struct filter_member *find_member(const struct filter_event *e,
-                                         uint64_t name)
+/* Each part between dots is hashed with the hash of the parts before it. So
+ * "a.b" has the same hash as "b" within "a". `outer` is the hash of the name of
+ * the enclosing member, or 0. */
+static uint64_t hash_path(struct json_token name, uint64_t outer, uint64_t seed)
 {
-    size_t slot = (size_t)(name >> 32);
+    CLEANUP(buffer_done) struct buffer text = {.cap = name.raw.len};
+    struct bytes rest = json_text(name, &text);
 
-    while (e->slots[slot & e->mask].name != name &&
-           e->slots[slot & e->mask].name != 0) {
-        slot++;
+    for (;;) {
+        const uint8_t *dot = memchr(rest.data, '.', rest.len);
+        size_t len = dot != NULL ? (size_t)(dot - rest.data) : rest.len;
+        uint64_t hash = hash_typed(
+            JSON_OBJECT_BEGIN, bytes_of(rest.data, len), seed ^ outer);
+
+        outer = outer != 0 ? hash | NAME_DOTTED : hash & ~NAME_DOTTED;
+        if (dot == NULL) {
+            return outer;
+        }
+        rest = bytes_from(rest, len + 1);
     }
-    return &e->slots[slot & e->mask];
 }
 
-static void parse_event(struct filter_event *e, uint64_t seed)
-{
-    struct json_token token;
-    struct bytes value;
-    struct json j;
+/* An entry of an event's table: a name, or one value of a name. */
+struct filter_slot {
+    uint64_t hash; /* 0: the slot is free */
+    uint32_t last; /* of a name: its last member, as an index plus 1 */
+    uint32_t bits; /* of a name: filter_event_bits(); 0: not yet known */
+};
 
-    check(e->slots == NULL);
-    e->mask = 1;
-    while (e->mask < e->content.len / BYTES_PER_SLOT) {
+struct filter_member {
+    uint32_t offset;   /* of its value; 0: a later member has replaced it */
+    uint32_t previous; /* the member before it with that name, plus 1; or 0 */
+    uint32_t first;    /* the index of the first member of its object */
+};
+
+/* The slot with that hash, or else the free one where it belongs. */
+static struct filter_slot *find_slot(const struct filter_event *e,
+                                     uint64_t hash)
+{
+    size_t at = (size_t)(hash >> 32);
+
+    while (e->slots[at & e->mask].hash != hash &&
+           e->slots[at & e->mask].hash != 0) {
+        at++;
+    }
+    return &e->slots[at & e->mask];
+}
+
+/* The result is valid until the next call. */
+static struct filter_slot *add_slot(struct filter_event *e, uint64_t hash)
+{
+    struct filter_slot *slot;
+
+    if (e->used > e->mask / 2) {
+        AUTO_FREE struct filter_slot *old = e->slots;
+        size_t count = e->mask + 1;
+
         e->mask = 2 * e->mask + 1;
+        e->slots = alloc_zero(2 * count * sizeof(old[0]));
+        while (count-- > 0) {
+            *find_slot(e, old[count].hash) = old[count];
+        }
     }
-    e->slots = alloc_zero((e->mask + 1) * sizeof(e->slots[0]));
-    if (!json_value_open(&j, e->content, JSON_OBJECT_BEGIN)) {
-        return;
-    }
-    while (json_value_member(&j, &token, &value)) {
-        uint64_t name = hash_token(token, seed);
-        size_t offset = (size_t)(value.data - e->content.data);
+    slot = find_slot(e, hash);
+    e->used += slot->hash == 0;
+    slot->hash = hash;
+    return slot;
+}
 
-        *find_member(e, name) = (struct filter_member){name, 2 * offset};
+/* If its object has the name already, that member is replaced, and so are the
+ * members within it. */
+static void add_member(struct filter_event *e,
+                       uint64_t name,
+                       struct json_token value,
+                       uint32_t first)
+{
+    struct filter_slot *slot = add_slot(e, name);
+    size_t offset = (size_t)(value.raw.data - e->content.data);
+    uint32_t same = slot->last;
+
+    while (same > first && e->members[same - 1].first != first) {
+        same = e->members[same - 1].previous;
+    }
+    if (same > first) {
+        do {
+            e->members[same - 1].offset = 0;
+        } while (same < e->count && e->members[same++].first > first);
+    }
+    e->members = ARRAY_GROW(e->members, e->count, &e->capacity);
+    e->members[e->count++] = (struct filter_member){
+        (uint32_t)(offset - (value.type == JSON_STRING)), slot->last, first};
+    slot->last = (uint32_t)e->count;
+}
+
+/* Add the members of the value whose first token had that type. The reader of
+ * JSON bounds the depth of the recursion. */
+static void add_members(struct filter_event *e,
+                        struct json *j,
+                        enum json_type type,
+                        uint64_t outer,
+                        uint64_t seed)
+{
+    uint32_t first = (uint32_t)e->count;
+    struct json_pair m;
+
+    while (type == JSON_ARRAY_BEGIN &&
+           (m.value = json_next(j)).type != JSON_ARRAY_END &&
+           m.value.type != JSON_INVALID) {
+        add_members(e, j, m.value.type, outer, seed);
+    }
+    while (type == JSON_OBJECT_BEGIN && json_next_member(j, &m) &&
+           m.value.type != JSON_INVALID) {
+        uint64_t name = hash_path(m.name, outer, seed);
+
+        add_member(e, name, m.value, first);
+        if (e->deep) {
+            add_members(e, j, m.value.type, name, seed);
+        } else {
+            (void)json_skip(j, m.value);
+        }
     }
 }
 
-uint64_t filter_event_value(struct filter_event *e,
-                            uint64_t seed,
-                            uint64_t name)
+static void parse_event(struct filter_event *e, uint64_t seed, bool deep)
 {
-    struct filter_member *m;
     struct json j;
 
-    if (e->slots == NULL) {
-        parse_event(e, seed);
+    filter_event_done(e);
+    *e = (struct filter_event){.content = e->content,
+                               .slots =
+                                   alloc_zero(SLOTS_MIN * sizeof(e->slots[0])),
+                               .mask = SLOTS_MIN - 1,
+                               .deep = deep};
+    if (json_value_open(&j, e->content, JSON_OBJECT_BEGIN)) {
+        add_members(e, &j, JSON_OBJECT_BEGIN, 0, seed);
     }
-    m = find_member(e, name);
-    if (m->value != 0 && m->value % 2 == 0) {
-        json_init(&j, bytes_from(e->content, m->value / 2));
-        m->value = hash_token(json_next(&j), seed);
+}
+
+static uint32_t bit_of(uint64_t value)
+{
+    return UINT32_C(1) << (value >> 59);
+}
+
+/* Add the value at `offset`, or the elements of the array there. */
+static uint32_t add_values(struct filter_event *e, uint64_t name, size_t offset)
+{
+    uint32_t bits = 0;
+    struct json_token token;
+    struct json j;
+
+    json_init(&j, bytes_from(e->content, offset));
+    do {
+        uint64_t value = hash_value(token = json_next(&j), name);
+
+        if (value != 0) {
+            bits |= bit_of(add_slot(e, value)->hash);
+        } else if (token.type == JSON_OBJECT_BEGIN && j.depth > 1) {
+            (void)json_skip(&j, token);
+        } else if (token.type != JSON_ARRAY_BEGIN &&
+                   token.type != JSON_ARRAY_END) {
+            break;
+        }
+    } while (j.depth > 0);
+    return bits;
+}
+
+/* Few members are ever compared, so values are hashed on first use. */
+uint32_t filter_event_bits(struct filter_event *e, uint64_t seed, uint64_t name)
+{
+    const struct filter_slot *slot;
+    uint32_t bits = 0;
+
+    if (e->slots == NULL || ((name & NAME_DOTTED) && !e->deep)) {
+        parse_event(e, seed, name & NAME_DOTTED);
     }
-    return m->value;
+    slot = find_slot(e, name);
+    if (slot->hash == 0 || slot->bits != 0) {
+        return slot->bits != 0 ? slot->bits : 1;
+    }
+    for (uint32_t i = slot->last; i > 0; i = e->members[i - 1].previous) {
+        if (e->members[i - 1].offset != 0) {
+            bits |= add_values(e, name, e->members[i - 1].offset);
+        }
+    }
+    return find_slot(e, name)->bits = bits != 0 ? bits : 1;
 }
 
 /* A `condition` points into struct filter's `words`. */
@@ -133,9 +267,18 @@ static const uint64_t *end_of(const uint64_t *condition)
     return condition + 2 + condition[1] / 2;
 }
 
-static bool lists(const uint64_t *condition, uint64_t value)
+static bool has_listed_value(struct filter_event *e,
+                             uint64_t seed,
+                             const uint64_t *condition)
 {
-    return array_has_u64(condition + 2, condition[1] / 2, value);
+    uint32_t bits = filter_event_bits(e, seed, condition[0]);
+
+    for (const uint64_t *v = condition + 2; v < end_of(condition); v++) {
+        if ((bits & bit_of(*v)) != 0 && find_slot(e, *v)->hash != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static const uint64_t *end_of_all(const struct filter *f)
@@ -146,7 +289,7 @@ static const uint64_t *end_of_all(const struct filter *f)
 bool filter_matches(const struct filter *f, struct filter_event *e)
 {
     for (const uint64_t *c = f->words; c < end_of_all(f); c = end_of(c)) {
-        if (lists(c, filter_event_value(e, f->seed, c[0])) == is_negated(c)) {
+        if (has_listed_value(e, f->seed, c) == is_negated(c)) {
             return false;
         }
     }
@@ -165,17 +308,16 @@ uint64_t filter_first_name(const struct filter *f)
 
 uint32_t filter_excludes(const struct filter *f, uint64_t name)
 {
-    uint32_t bits = UINT32_MAX;
+    uint32_t bits = 0;
 
     for (const uint64_t *c = f->words; c < end_of_all(f); c = end_of(c)) {
         if (c[0] == name && !is_negated(c)) {
             for (const uint64_t *value = c + 2; value < end_of(c); value++) {
-                bits &= ~filter_bit(*value);
+                bits |= bit_of(*value);
             }
-            return bits;
         }
     }
-    return 0;
+    return bits != 0 ? ~bits : 0;
 }
 
 /* Returns what is wrong with the condition, as the end of a sentence; or NULL.
@@ -196,7 +338,7 @@ static const char *add_condition(struct filter *f,
             &j, negated.len > 0 ? negated : condition, JSON_ARRAY_BEGIN)) {
         return "must be a list of values, or {\"not\":[...]} with such a list";
     }
-    head[0] = hash_token(name, f->seed);
+    head[0] = hash_path(name, 0, f->seed);
     head[1] = negated.len > 0;
     f->word_count += 2;
     for (const uint64_t *w = f->words; w < head; w = end_of(w)) {
@@ -205,16 +347,32 @@ static const char *add_condition(struct filter *f,
         }
     }
     while ((token = json_next(&j)).type != JSON_ARRAY_END) {
-        if (f->word_count == 2 * f->condition_count + FILTER_VALUES_MAX) {
+        if (f->word_count == 2U * f->condition_count + FILTER_VALUES_MAX) {
             return "has too many values: a filter can have 100 in all";
         }
         head[1] += 2;
-        f->words[f->word_count] = hash_token(token, f->seed);
+        f->words[f->word_count] = hash_value(token, head[0]);
         if (f->words[f->word_count++] == 0) {
             return "can list only strings, numbers, true, false and null";
         }
     }
     return NULL;
+}
+
+static void keep_text(struct filter *f, struct bytes text)
+{
+    uint8_t *at = (uint8_t *)&f->words[f->word_count];
+    size_t len = text.len;
+
+    if (len > FILTER_TEXT_BYTES_MAX) {
+        for (len = FILTER_TEXT_BYTES_MAX - 3;
+             (text.data[len] & 0xc0) == 0x80;) {
+            len--;
+        }
+        memset(at + len, '.', 3);
+    }
+    memcpy(at, text.data, len);
+    f->text_len = (uint16_t)(len < text.len ? len + 3 : len);
 }
 
 struct filter *filter_new(struct bytes text,
@@ -251,5 +409,6 @@ struct filter *filter_new(struct bytes text,
             return NULL;
         }
     }
+    keep_text(f, text);
     return memcpy(alloc_raw(filter_bytes(f).len), f, filter_bytes(f).len);
 }

@@ -59,32 +59,72 @@ static bool values_equal(struct json_token listed, struct json_token value)
     return listed.type != JSON_STRING || strings_equal(listed, value);
 }
 
-/* The event's last member of that name; JSON_INVALID if it has none. */
-static struct json_token find_member(struct bytes event, struct json_token name)
+/* Whether the rest of the object has a member of that name. */
+static bool comes_again(struct json j, struct json_token name)
 {
-    struct json_token found = {.type = JSON_INVALID};
     struct json_token other;
     struct bytes value;
-    struct json j;
 
-    if (json_value_open(&j, event, JSON_OBJECT_BEGIN)) {
-        while (json_value_member(&j, &other, &value)) {
-            found = strings_equal(name, other) ? token_of(value) : found;
+    while (json_value_member(&j, &other, &value)) {
+        if (strings_equal(name, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether `value` has `listed` at `path`, or is `listed` if that is NULL. */
+static bool has(struct bytes value,
+                const struct bytes *path,
+                struct json_token listed)
+{
+    struct json_token name;
+    struct bytes inner;
+    struct json j;
+    bool found = false;
+
+    if (json_value_open(&j, value, JSON_ARRAY_BEGIN)) {
+        while (!found && json_value_item(&j, &inner)) {
+            found = has(inner, path, listed);
+        }
+        return found;
+    }
+    if (path == NULL || !json_value_open(&j, value, JSON_OBJECT_BEGIN)) {
+        return path == NULL && values_equal(listed, token_of(value));
+    }
+    while (!found && json_value_member(&j, &name, &inner)) {
+        CLEANUP(buffer_done) struct buffer text = {.cap = name.raw.len};
+        struct bytes own = json_text(name, &text);
+
+        if (!bytes_starts_with(*path, own) || comes_again(j, name)) {
+            continue;
+        }
+        if (own.len == path->len) {
+            found = has(inner, NULL, listed);
+        } else if (path->data[own.len] == '.') {
+            struct bytes rest = bytes_from(*path, own.len + 1);
+
+            found = has(inner, &rest, listed);
         }
     }
     return found;
 }
 
-static bool holds(struct bytes condition, struct json_token value)
+static bool holds(struct bytes condition,
+                  struct json_token name,
+                  struct bytes event)
 {
+    CLEANUP(buffer_done) struct buffer text = {.cap = name.raw.len};
     bool negated = json_value_type(condition) == JSON_OBJECT_BEGIN;
+    struct bytes path = json_text(name, &text);
     struct bytes listed;
     struct json j;
 
     json_value_items(&j,
                      negated ? json_value_find(condition, "not") : condition);
     while (json_value_item(&j, &listed)) {
-        if (values_equal(token_of(listed), value)) {
+        if (json_value_type(event) == JSON_OBJECT_BEGIN &&
+            has(event, &path, token_of(listed))) {
             return !negated;
         }
     }
@@ -99,7 +139,7 @@ static bool matches(struct bytes filter, struct bytes event)
 
     check(json_value_open(&j, filter, JSON_OBJECT_BEGIN));
     while (json_value_member(&j, &name, &condition)) {
-        if (!holds(condition, find_member(event, name))) {
+        if (!holds(condition, name, event)) {
             return false;
         }
     }

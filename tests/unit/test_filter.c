@@ -71,7 +71,65 @@ TAP_CASE(types_differ)
         tap_check(equals(values[i / count], values[i % count]) ==
                   (i / count == i % count));
     }
-    tap_check(!equals("1", "[1]") && !equals("1", "{\"a\":1}"));
+    tap_check(!equals("1", "[\"1\"]") && !equals("1", "{\"a\":1}"));
+}
+
+TAP_CASE(an_array_matches_if_one_of_its_elements_does)
+{
+    tap_check(equals("1", "[1]") && equals("\"b\",7", "[\"a\", \"b\"]"));
+    tap_check(equals("1", "[{\"x\":[2]},[[],[0,1]]]"));
+    tap_check(equals("null", "[0,null]") && !equals("null", "[]"));
+    tap_check(!equals("1", "[{\"a\":1}]") && !equals("1", "[2,3],\"b\":1"));
+    tap_check(!matches("{\"a\":[1]}", "[{\"a\":1}]"));
+}
+
+TAP_CASE(dots_reach_nested_members_and_names_with_dots)
+{
+    static const char *const filter = "{\"a.b.c\":[1]}";
+
+    tap_check(matches(filter, "{\"a\":{\"b\":{\"c\":1}}}"));
+    tap_check(matches(filter, "{\"a.b.c\":1}"));
+    tap_check(matches(filter, "{\"a\\u002eb\":{\"c\":1},\"a.b.c\":2}"));
+    tap_check(matches(filter, "{\"a\":[7,{\"b.c\":2},[{\"b\":{\"c\":[1]}}]]}"));
+    tap_check(matches(filter, "{\"a\":[{\"b.c\":1},{\"b.c\":2}]}"));
+    tap_check(!matches(filter, "{\"a\":{\"b\":1,\"c\":1},\"b\":{\"c\":1}}"));
+    tap_check(!matches(filter, "{\"x\":{\"a.b.c\":1}}"));
+    tap_check(!matches("{\"a.0\":[1]}", "{\"a\":[1]}"));
+    tap_check(!matches("{\"a.b\":[1]}", "{\"a\":\"b\"}"));
+    tap_check(matches("{\".\":[1],\"\":[2]}", "{\"\":[2,{\"\":1}]}"));
+    tap_check(matches("{\"c\":[2],\"a.c\":[1]}", "{\"a\":{\"c\":1},\"c\":2}"));
+    tap_check(!matches("{\"a.c\":[1],\"c\":[1]}", "{\"a\":{\"c\":1}}"));
+}
+
+TAP_CASE(a_repeated_name_replaces_the_members_within_the_first)
+{
+    static const char *const event =
+        "{\"a\":{\"b\":1,\"d\":[{\"e\":4}]},\"x\":{\"y\":3},\"a\":{\"c\":2}}";
+
+    tap_check(!matches("{\"a.b\":[1]}", event));
+    tap_check(!matches("{\"a.d.e\":[4]}", event));
+    tap_check(matches("{\"a.c\":[2],\"x.y\":[3]}", event));
+    tap_check(
+        !matches("{\"a.b\":[1]}", "{\"a.b\":1,\"a\":{\"b\":2},\"a.b\":3}"));
+}
+
+TAP_CASE(the_text_of_a_long_filter_is_cut_between_characters)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = 1024};
+    struct problem_words words;
+    AUTO_FREE struct filter *brief =
+        filter_new(bytes_text("{ \"a\": [1] }"), 7, &words);
+    AUTO_FREE struct filter *cut = NULL;
+
+    tap_check(bytes_equal_text(filter_text(brief), "{ \"a\": [1] }"));
+    buffer_text(&text, "{\"ab\":[\"");
+    for (size_t i = 0; i < 200; i++) {
+        buffer_text(&text, "\xc3\xa9");
+    }
+    buffer_text(&text, "\"]}");
+    cut = filter_new(buffer_view(&text), 7, &words);
+    tap_equal(filter_text(cut).len, FILTER_TEXT_BYTES_MAX - 1);
+    tap_check(bytes_ends_with(filter_text(cut), bytes_text("\xc3\xa9...")));
 }
 
 TAP_CASE(long_integers_keep_every_digit)

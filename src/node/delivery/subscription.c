@@ -273,7 +273,7 @@ void subscription_print_topics(const struct subscription *s, struct buffer *out)
         buffer_u64(out, s->links[i].limits.not_before_ms);
         buffer_u64(out, s->links[i].limits.shallow);
     }
-    buffer_append(out, filter_bytes(subscription_filter(s)));
+    buffer_append(out, filter_words(subscription_filter(s)));
 }
 
 size_t subscription_topics(const struct subscription_table *t,
@@ -336,17 +336,26 @@ void subscription_set_filter(struct subscription *s, struct filter *filter)
     }
 }
 
-/* `bit` is filter_bit() of the event's value for the topic's filter_name, or 0.
- */
+uint32_t subscription_event_bits(const struct subscription_table *t,
+                                 const struct topic *topic,
+                                 struct filter_event *content)
+{
+    /* After a change of `keep`, paced links have no `excludes`. */
+    return topic->links != &topic->only && topic->filter_name != 0 &&
+                   !topic->latest && content != NULL
+               ? filter_event_bits(content, t->exact.seed, topic->filter_name)
+               : UINT32_MAX;
+}
+
 static inline __attribute__((always_inline)) bool hides_at(
     const struct topic *topic,
     uint32_t slot,
     struct eligibility_event event,
-    uint32_t bit)
+    uint32_t bits)
 {
     const struct topic_link *link = topic->links[slot];
 
-    return (link->excludes & bit) != 0 ||
+    return (bits & ~link->excludes) == 0 ||
            eligibility_hides(link->limits, topic->node.key.len, event) !=
                ELIGIBILITY_VISIBLE;
 }
@@ -359,19 +368,13 @@ uint32_t subscription_sort_out(const struct subscription_table *t,
 {
     uint32_t hidden = 0;
     uint32_t end = topic->live_count;
-    uint32_t bit = 0;
+    uint32_t bits = subscription_event_bits(t, topic, event.content);
 
-    /* After a change of `keep`, paced links have no `excludes`. */
-    if (topic->links != &topic->only && topic->filter_name != 0 &&
-        !topic->latest && event.content != NULL) {
-        bit = filter_bit(filter_event_value(
-            event.content, t->exact.seed, topic->filter_name));
-    }
     for (;;) {
-        while (hidden < end && hides_at(topic, hidden, event, bit)) {
+        while (hidden < end && hides_at(topic, hidden, event, bits)) {
             hidden++;
         }
-        while (hidden < end && !hides_at(topic, end - 1, event, bit)) {
+        while (hidden < end && !hides_at(topic, end - 1, event, bits)) {
             end--;
         }
         if (hidden == end) {

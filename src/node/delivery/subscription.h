@@ -188,6 +188,12 @@ static inline uint64_t subscription_asked_ms(const struct subscription *s)
     return s->latest ? s->links[0].asked_ms : 0;
 }
 
+/* A link of the topic hides the event if its `excludes` has all these bits.
+ * `content` is as in struct eligibility_event. */
+uint32_t subscription_event_bits(const struct subscription_table *t,
+                                 const struct topic *topic,
+                                 struct filter_event *content);
+
 /* Reorder the topic's live links, so that those whose limits hide the event
  * come first. Returns how many they are. The subscription of such a link can
  * still get the event through another of its patterns. */

@@ -183,8 +183,8 @@ static bool has_options(const struct subscription *s,
 
     return (!o->paced || o->interval_ms == subscription_asked_ms(s)) &&
            (filter == NULL ||
-            bytes_equal(filter_bytes(filter),
-                        filter_bytes(subscription_filter(s))));
+            bytes_equal(filter_words(filter),
+                        filter_words(subscription_filter(s))));
 }
 
 /* Whether a repeated subscribe sets the info of the subscription's member. */
