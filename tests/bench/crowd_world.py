@@ -30,12 +30,13 @@ SETTINGS = """auth {{
     oidc "bench" {{
         issuer = bench
         secret_files = ["{home}/jwt"]
-        subscribe = ["/users/${{sub}}/*", "/rooms/*", "/chat/*"]
+        subscribe = ["/users/${{sub}}/*", "/rooms/*", "/chat/*", "/orders/*"]
     }}
 }}
 keys {{ issuer_files = ["{home}/issuer.pub"] }}
 namespace "default" {{ }}
 namespace "users" {{ }}
+namespace "orders" {{ }}
 namespace "chat" {{ presence = true }}
 """
 
@@ -52,6 +53,7 @@ class Shape:
     nodes: int = 3
     shared_key: bool = False  # instead of a JWT for each user
     room_settings: str = ""  # of the rooms without presence
+    settings: str = ""  # of each node
     generators: int = 1  # more are used if the descriptor limit requires it
     # The rest are options of load.c.
     rooms: int = 3
@@ -59,6 +61,8 @@ class Shape:
     presence: bool = True
     watch: bool = True
     cursors: bool = False
+    readers: int = 0
+    filters: bool = False
 
 
 class Server(Member):
@@ -72,7 +76,7 @@ class Server(Member):
         file = self.path / "weir.conf"
         file.write_text(f'data_dir = "{self.data}"\nlisten = {self.listen}\n'
                         + SETTINGS.format(home=self.secret.parent)
-                        + self.settings())
+                        + (self.settings() if self.seeds else self.namespaces))
         return file
 
     def get(self, path: str) -> str | None:
@@ -97,7 +101,8 @@ class World:
         self.shape = shape
         self.cluster = Cluster(
             shape.nodes, Server, config="",
-            namespaces=f'namespace "rooms" {{ {shape.room_settings} }}')
+            namespaces=f'namespace "rooms" {{ {shape.room_settings} }}\n'
+            + shape.settings)
         self.generators: list[subprocess.Popen[str]] = []
         # Ended processes and links keep their last reading.
         self.cpu: dict[object, float] = {}
@@ -107,7 +112,8 @@ class World:
         shape, home = self.shape, self.cluster.secret.parent
         raise_descriptors()
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        needed = int(1.1 * shape.users / (shape.nodes - 1)) + SPARE_DESCRIPTORS
+        share = 1.1 / (shape.nodes - 1) if shape.nodes > 1 else 1
+        needed = int(share * shape.users) + SPARE_DESCRIPTORS
         if needed > hard:
             raise TooFewDescriptors(f"a node needs {needed} descriptors, but "
                                     f"`ulimit -Hn` is {hard}")
@@ -124,7 +130,8 @@ class World:
                  f"key={key.strip()}",
                  f"secret={'' if shape.shared_key else secret}",
                  *(f"{name}={getattr(shape, name):d}" for name in
-                   ("rooms", "room_size", "presence", "watch", "cursors"))]
+                   ("rooms", "room_size", "presence", "watch", "cursors",
+                    "readers", "filters"))]
         count = max(shape.generators,
                     math.ceil(shape.users / (soft - SPARE_DESCRIPTORS)))
         for index in range(count):

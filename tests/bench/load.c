@@ -29,7 +29,9 @@
  *     first_user            the number of the first user in this process
  *     rooms, room_size      the rooms of a user, and the users of a room
  *     presence=1, watch=1   the first room has presence, and users watch it
- *     cursors=1             users reconnect with cursors */
+ *     cursors=1             users reconnect with cursors
+ *     readers               they share this many readers, and have no rooms
+ *     filters=1             each reader filters one wildcard for its channel */
 #include "tests/bench/load.h"
 
 #include "base/alloc.h"
@@ -389,6 +391,8 @@ static _Noreturn void run_crowd(const struct run *r)
     all.presence = option(r, "presence", 0) != 0;
     all.watch = option(r, "watch", 0) != 0;
     all.cursors = option(r, "cursors", 0) != 0;
+    all.readers = option(r, "readers", 0);
+    all.filters = option(r, "filters", 0) != 0;
     load_crowd_run(&all);
 }
 

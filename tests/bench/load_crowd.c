@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define PUBLISHERS 63
+#define STORM_PUBLISHERS 500 /* keep the rate while responses are late */
 #define TURN_EVENTS_MAX 256
 #define TURN_MS 5
 #define RETRY_NS 50000000
@@ -38,7 +39,8 @@ struct loop {
     struct crowd *all;
     struct crowd_user *users;
     unsigned joined;
-    struct publisher publishers[PUBLISHERS];
+    struct publisher publishers[STORM_PUBLISHERS];
+    unsigned publisher_count;
     unsigned next_publisher;
     unsigned long nodes;
     bool hold;
@@ -63,17 +65,12 @@ static void post(struct load_client *c)
     const struct crowd *all = list_entry(c->load, struct crowd, load);
     struct buffer *m = &c->load->message;
     char fields[64];
-    size_t start;
 
     buffer_text(m, "{\"channel\":\"");
     load_user_channel(all, c->channel, m);
     buffer_text(m, "\",\"events\":[\"");
-    start = m->len;
-    buffer_printf(m, "[%u,%u", c->channel, p->number);
-    while (m->len - start + 2 < c->load->event_bytes) {
-        buffer_text(m, ",0");
-    }
-    buffer_text(m, "]\"]}");
+    load_user_event(all, c->channel, p->number, m);
+    buffer_text(m, "\"]}");
     (void)snprintf(fields,
                    sizeof(fields),
                    "Idempotency-Key: %u-%u-%u\r\n",
@@ -114,6 +111,9 @@ static unsigned choose_channel(struct crowd *all)
 {
     unsigned rooms = all->rooms * all->room_count;
 
+    if (all->readers > 0) {
+        return (unsigned)splitmix_below(&all->random, all->readers);
+    }
     if (splitmix_below(&all->random, larger(5, all->room_size / 2)) == 0) {
         return all->load.subscribers +
                (unsigned)splitmix_below(&all->random, rooms);
@@ -124,7 +124,7 @@ static unsigned choose_channel(struct crowd *all)
 static bool publish(struct loop *loop)
 {
     struct publisher *p =
-        &loop->publishers[loop->next_publisher++ % PUBLISHERS];
+        &loop->publishers[loop->next_publisher++ % loop->publisher_count];
     struct load_client *c = &p->client;
     struct crowd *all = loop->all;
 
@@ -196,7 +196,7 @@ static void tick(struct loop *loop, double seconds)
         u->client.port = choose_port(loop, splitmix_next(&all->random));
         load_socket_connect(&u->client);
     }
-    for (unsigned i = 0; i < PUBLISHERS; i++) {
+    for (unsigned i = 0; i < loop->publisher_count; i++) {
         struct publisher *p = &loop->publishers[i];
 
         if (p->began_ns != 0 && !p->connected && p->retry_ns <= loop->now_ns) {
@@ -222,7 +222,21 @@ static void serve(const struct loop *loop, struct load_client *c)
         p->connected = false;
         p->retry_ns = loop->now_ns + RETRY_NS;
     } else {
-        load_user_disconnected(list_entry(c, struct crowd_user, client));
+        load_user_disconnected(list_entry(c, struct crowd_user, client), 0);
+    }
+}
+
+/* Closing takes a while, so the absences begin after the last close. */
+static void drop(struct loop *loop, double seconds)
+{
+    if (loop->all->online != loop->joined) {
+        load_socket_fail("drop needs all users online");
+    }
+    for (unsigned i = 0; i < loop->joined; i++) {
+        load_socket_close(&loop->users[i].client);
+    }
+    for (unsigned i = 0; i < loop->joined; i++) {
+        load_user_disconnected(&loop->users[i], (uint64_t)(seconds * 1e9));
     }
 }
 
@@ -267,6 +281,8 @@ static void read_command(struct loop *loop)
             check(loop->nodes >> loop->all->port_count == 0);
         } else if (bytes_equal_text(name, "hold")) {
             loop->hold = value > 0;
+        } else if (bytes_equal_text(name, "drop")) {
+            drop(loop, value);
         } else if (bytes_equal_text(name, "join")) {
             loop->join = (struct pace){.rate = value};
         } else if (bytes_equal_text(name, "tabs")) {
@@ -294,31 +310,39 @@ void load_crowd_run(struct crowd *all)
     size_t users = all->load.subscribers;
 
     if (all->rooms == 0 || all->rooms > LOAD_CROWD_ROOMS_MAX ||
-        all->room_size == 0 || all->load.protocol != &load_appsync) {
+        all->room_size == 0 || all->load.protocol != &load_appsync ||
+        all->readers > users * (1 + LOAD_CROWD_ROOMS_MAX) ||
+        (all->readers > 0 && all->readers < users)) {
         load_socket_fail("invalid options; see tests/bench/load.c");
     }
     protocol.on_upgrade = load_appsync.on_upgrade;
     all->load.protocol = &protocol;
     all->random = all->first_user;
     all->room_count = (unsigned)((users + all->room_size - 1) / all->room_size);
-    all->channels = alloc_zero((users + (size_t)all->rooms * all->room_count) *
-                               sizeof(all->channels[0]));
+    all->channels = alloc_zero(
+        larger(all->readers, users + (size_t)all->rooms * all->room_count) *
+        sizeof(all->channels[0]));
     heap_init(&all->away);
     loop.all = all;
+    loop.publisher_count = all->readers > 0 ? STORM_PUBLISHERS : PUBLISHERS;
     loop.users = alloc_zero(users * sizeof(loop.users[0]));
     loop.now_ns = load_socket_now_ns();
     check(epoll_ctl(all->load.epoll, EPOLL_CTL_ADD, STDIN_FILENO, events) == 0);
     for (;;) {
         int count =
             epoll_wait(all->load.epoll, events, TURN_EVENTS_MAX, TURN_MS);
+        bool has_command = false;
         uint64_t passed_ns;
 
         for (int i = 0; i < count; i++) {
             if (events[i].data.ptr == NULL) {
-                read_command(&loop);
+                has_command = true;
             } else {
                 serve(&loop, events[i].data.ptr);
             }
+        }
+        if (has_command) { /* it may close clients that are in `events` */
+            read_command(&loop);
         }
         passed_ns = load_socket_now_ns() - loop.now_ns;
         if (loop.nodes != 0 && passed_ns / 1000000 >= TURN_MS) {

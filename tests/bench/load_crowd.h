@@ -7,13 +7,19 @@
  * subscription that had succeeded before the event was first sent, because the
  * backend retries until it is acknowledged.
  *
+ * With `readers`, the users have that many subscriptions between them instead,
+ * each for the orders of one customer. A user is then online when all of its
+ * subscriptions have had their `live` message.
+ *
  * Each line of standard input has zero or more of these words, and the response
  * is a line of JSON with the counters. The process ends with its input.
  *     nodes=MASK     the ports that a load balancer would use, one bit each
  *     join=RATE      new users a second, until all have joined
  *     publish=RATE   events a second; unless 0, it resets ack_p99_ms
  *     tabs=RATE      users a second who close their tab and open a new one
- *     hold=1         disconnected users stay away until hold=0 */
+ *     hold=1         disconnected users stay away until hold=0
+ *     drop=SECONDS   all users lose their connections. They stay away for this
+ *                    long after the response, and return in the next second */
 #ifndef TESTS_BENCH_LOAD_CROWD_H
 #define TESTS_BENCH_LOAD_CROWD_H
 
@@ -43,6 +49,7 @@ struct crowd_user {
     unsigned confirmed; /* subscribes on this connection */
     bool online;
     uint64_t tab; /* seeds the IDs of its subscriptions */
+    unsigned subscription_count;
     struct crowd_subscription subscriptions[1 + LOAD_CROWD_ROOMS_MAX];
 };
 
@@ -58,6 +65,8 @@ struct crowd {
     bool presence;
     bool watch;
     bool cursors;
+    unsigned readers;
+    bool filters;
 
     uint64_t random;
     unsigned room_count;            /* for each of a user's rooms */
@@ -83,9 +92,15 @@ void load_user_channel(const struct crowd *all,
                        unsigned channel,
                        struct buffer *out);
 
+/* Appends an event, escaped for a JSON string. */
+void load_user_event(const struct crowd *all,
+                     unsigned channel,
+                     unsigned number,
+                     struct buffer *out);
+
 /* The user waits in `away` after each of these two. */
 void load_user_init(struct crowd *all, struct crowd_user *u, unsigned number);
-void load_user_disconnected(struct crowd_user *u);
+void load_user_disconnected(struct crowd_user *u, uint64_t absence_ns);
 
 void load_user_frame(struct load_client *c, struct bytes message);
 

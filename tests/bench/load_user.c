@@ -13,6 +13,7 @@
 
 #define RETRY_NS UINT64_C(1000000000)
 #define RETRY_DOUBLINGS_MAX 3
+#define ORDER_START "{\\\"id\\\":["
 
 static struct crowd *crowd_of(const struct crowd_user *u)
 {
@@ -25,7 +26,9 @@ void load_user_channel(const struct crowd *all,
 {
     unsigned users = all->load.subscribers;
 
-    if (channel < users) {
+    if (all->readers > 0) {
+        buffer_printf(out, "/orders/customer-%u", channel);
+    } else if (channel < users) {
         buffer_printf(out, "/users/user-%u/inbox", all->first_user + channel);
     } else {
         bool chat = all->presence && channel - users < all->room_count;
@@ -38,20 +41,59 @@ void load_user_channel(const struct crowd *all,
     }
 }
 
+/* An event is an array of its channel, its number and padding. An order is an
+ * object of about 200 bytes, whose ID is an array of the first two. */
+void load_user_event(const struct crowd *all,
+                     unsigned channel,
+                     unsigned number,
+                     struct buffer *out)
+{
+    size_t start = out->len;
+
+    if (all->readers > 0) {
+        buffer_printf(
+            out,
+            ORDER_START
+            "%u,%u],\\\"customer\\\":%u,"
+            "\\\"state\\\":\\\"shipped\\\",\\\"region\\\":\\\"eu\\\","
+            "\\\"total\\\":129.95,\\\"items\\\":[17,4,230],"
+            "\\\"paid\\\":true,\\\"address\\\":{"
+            "\\\"city\\\":\\\"Lisbon\\\",\\\"code\\\":\\\"1100-148\\\"},"
+            "\\\"note\\\":\\\"Leave it at the door\\\"}",
+            channel,
+            number,
+            channel);
+        return;
+    }
+    buffer_printf(out, "[%u,%u", channel, number);
+    while (out->len - start + 2 < all->load.event_bytes) {
+        buffer_text(out, ",0");
+    }
+    buffer_text(out, "]");
+}
+
+static void add_channel(struct crowd_user *u, unsigned channel)
+{
+    u->subscriptions[u->subscription_count++].channel = channel;
+}
+
 /* Each of a user's rooms has different members. */
 void load_user_init(struct crowd *all, struct crowd_user *u, unsigned number)
 {
+    unsigned users = all->load.subscribers;
     unsigned count = all->room_count;
 
     u->client.load = &all->load;
     u->client.role = LOAD_SUBSCRIBER;
     u->client.index = all->first_user + number;
     u->tab = splitmix_next(&all->random);
-    u->subscriptions[0].channel = number;
-    for (unsigned i = 0; i < all->rooms; i++) {
-        u->subscriptions[1 + i].channel =
-            all->load.subscribers + i * count +
-            (number + i * (number / count)) % count;
+    add_channel(u, number);
+    for (unsigned i = number + users; i < all->readers; i += users) {
+        add_channel(u, i);
+    }
+    for (unsigned i = 0; all->readers == 0 && i < all->rooms; i++) {
+        add_channel(
+            u, users + i * count + (number + i * (number / count)) % count);
     }
     heap_node_init(&u->away);
     heap_insert(&all->away, &u->away, 0);
@@ -63,7 +105,7 @@ static void set_online(struct crowd_user *u, bool online)
     u->online = online;
 }
 
-void load_user_disconnected(struct crowd_user *u)
+void load_user_disconnected(struct crowd_user *u, uint64_t absence_ns)
 {
     struct crowd *all = crowd_of(u);
     uint64_t limit_ns = RETRY_NS << smaller(u->failures, RETRY_DOUBLINGS_MAX);
@@ -73,7 +115,8 @@ void load_user_disconnected(struct crowd_user *u)
     u->confirmed = 0;
     heap_insert(&all->away,
                 &u->away,
-                load_socket_now_ns() + splitmix_below(&all->random, limit_ns));
+                load_socket_now_ns() + absence_ns +
+                    splitmix_below(&all->random, limit_ns));
 }
 
 bool load_user_close_tab(struct crowd_user *u)
@@ -81,7 +124,7 @@ bool load_user_close_tab(struct crowd_user *u)
     struct crowd *all = crowd_of(u);
     bool complete = u->online;
 
-    for (unsigned i = 0; complete && i <= all->rooms; i++) {
+    for (unsigned i = 0; complete && i < u->subscription_count; i++) {
         const struct crowd_subscription *s = &u->subscriptions[i];
 
         complete = s->first + s->received == all->channels[s->channel].sent;
@@ -89,7 +132,7 @@ bool load_user_close_tab(struct crowd_user *u)
     if (!complete) {
         return false;
     }
-    for (unsigned i = 0; i <= all->rooms; i++) {
+    for (unsigned i = 0; i < u->subscription_count; i++) {
         struct crowd_subscription *s = &u->subscriptions[i];
 
         all->channels[s->channel].listeners--;
@@ -111,7 +154,7 @@ static void subscribe(struct crowd *all, struct crowd_user *u)
     uint64_t random = u->tab;
     uint8_t id[16];
 
-    for (unsigned i = 0; i <= all->rooms; i++) {
+    for (unsigned i = 0; i < u->subscription_count; i++) {
         const struct crowd_subscription *s = &u->subscriptions[i];
 
         splitmix_uuid(&random, id);
@@ -119,8 +162,16 @@ static void subscribe(struct crowd *all, struct crowd_user *u)
         buffer_text(m, "{\"type\":\"subscribe\",\"id\":\"");
         buffer_uuid(m, id);
         buffer_text(m, "\",\"channel\":\"");
-        load_user_channel(all, s->channel, m);
-        buffer_text(m, "\"");
+        if (all->filters) {
+            buffer_printf(
+                m, "/orders/*\",\"filter\":{\"customer\":[%u]}", s->channel);
+        } else {
+            load_user_channel(all, s->channel, m);
+            buffer_text(m, "\"");
+        }
+        if (all->readers > 0) {
+            buffer_text(m, ",\"live\":true,\"progress\":true");
+        }
         if (s->cursor != NULL) {
             buffer_printf(m, ",\"replay\":{\"after\":\"%s\"}", s->cursor);
         } else if (all->cursors) {
@@ -159,7 +210,7 @@ static struct crowd_subscription *advance(struct crowd_user *u,
     size_t index = load_socket_number(bytes_from(id, id.len - 1));
     struct crowd_subscription *s;
 
-    if (index > crowd_of(u)->rooms) {
+    if (index >= u->subscription_count) {
         load_socket_unexpected(message);
     }
     s = &u->subscriptions[index];
@@ -168,6 +219,14 @@ static struct crowd_subscription *advance(struct crowd_user *u,
         s->cursor = texts_string(text_after(message, cursor_opening));
     }
     return s;
+}
+
+static void confirm(struct crowd_user *u)
+{
+    if (++u->confirmed == u->subscription_count) {
+        u->failures = 0;
+        set_online(u, true);
+    }
 }
 
 static void on_subscribed(struct crowd_user *u, struct bytes message)
@@ -181,18 +240,18 @@ static void on_subscribed(struct crowd_user *u, struct bytes message)
         all->channels[s->channel].listeners++;
         buffer_init(&s->seen, LOAD_BUFFER_MAX);
     }
-    if (++u->confirmed > all->rooms) {
-        u->failures = 0;
-        set_online(u, true);
+    if (all->readers == 0) {
+        confirm(u);
     }
 }
 
-/* An event is an array of its channel, its number and padding. */
 static void on_data(struct crowd_user *u, struct bytes message)
 {
     struct crowd_subscription *s = advance(u, message, "\"cursor\":\"");
-    struct bytes rest = text_after(message, "\"event\":\"[");
     struct crowd *all = crowd_of(u);
+    struct bytes rest = text_after(message,
+                                   all->readers > 0 ? "\"event\":\"" ORDER_START
+                                                    : "\"event\":\"[");
     struct bytes channel;
     size_t number;
 
@@ -229,6 +288,10 @@ void load_user_frame(struct load_client *c, struct bytes message)
         all->presences++;
     } else if (bytes_equal_text(type, "subscribe_success")) {
         on_subscribed(u, message);
+    } else if (bytes_equal_text(type, "live")) {
+        confirm(u);
+    } else if (bytes_equal_text(type, "progress")) {
+        (void)advance(u, message, "\"cursor\":\"");
     } else if (bytes_equal_text(type, "connection_ack")) {
         subscribe(all, u);
     } else if (bytes_equal_text(type, "gap")) {

@@ -17,7 +17,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
 	%D%/fairness %D%/fairness_floods.py %D%/heavy_use %D%/public_node.py \
-	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
+	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd.json %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios %D%/large_log \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/million %D%/million.json %D%/narrowed %D%/narrowed.json \
@@ -63,7 +63,7 @@ CROWD_OPTIONS = join restart kill
 .PHONY: crowd
 crowd: all
 	@$(MAKE) $(AM_MAKEFLAGS) -s %D%/load
-	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/crowd $(CROWD_OPTIONS)
+	@$(RECORDED_ENVIRONMENT) $(srcdir)/%D%/crowd $(CROWD_OPTIONS)
 
 # What keep = latest costs; LATEST_OPTIONS names parts of tests/bench/latest.
 LATEST_OPTIONS =
