@@ -254,10 +254,10 @@ static void take_value(struct msg_reading *r,
         r->msg->presence = take_text(r, m);
         break;
     case MEMBER_FILTER:
-        (void)replay_request_take_filter(take_text(r, m), &r->msg->stream);
+        (void)replay_request_take_filter(take_text(r, m), &r->msg->options);
         break;
     case MEMBER_INTERVAL:
-        replay_request_take_interval(m->value.raw, &r->msg->stream);
+        replay_request_take_interval(m->value.raw, &r->msg->options);
         break;
     case MEMBER_REPLAY:
         r->replay =
@@ -282,22 +282,22 @@ static void take_value(struct msg_reading *r,
         r->msg->end = take_flag(r, member, m->value);
         break;
     case MEMBER_LIVE:
-        r->msg->stream.live = take_flag(r, member, m->value);
+        r->msg->options.live = take_flag(r, member, m->value);
         break;
     case MEMBER_BATCH:
-        r->msg->stream.batch = take_flag(r, member, m->value);
+        r->msg->options.batch = take_flag(r, member, m->value);
         break;
     case MEMBER_PROGRESS:
-        r->msg->stream.progress = take_flag(r, member, m->value);
+        r->msg->options.progress = take_flag(r, member, m->value);
         break;
     case MEMBER_SHALLOW:
-        r->msg->stream.shallow = take_flag(r, member, m->value);
+        r->msg->options.shallow = take_flag(r, member, m->value);
         break;
     case MEMBER_CONFIRM:
-        r->msg->stream.observes = !take_flag(r, member, m->value);
+        r->msg->options.observes = !take_flag(r, member, m->value);
         break;
     case MEMBER_UNTIL:
-        r->msg->stream.until_end = true;
+        r->msg->options.until_end = true;
         break;
     case MEMBER_KEYS:
         (void)idempotency_read(
@@ -418,7 +418,7 @@ static enum problem judge_replay(const struct msg_reading *r)
         (r->msg->cursors && (r->seen & MEMBER_REPLAY) != 0)) {
         return PROBLEM_REPLAY_MALFORMED;
     }
-    r->msg->cursors |= r->msg->stream.until_end || r->msg->stream.batch;
+    r->msg->cursors |= r->msg->options.until_end || r->msg->options.batch;
     return r->replay;
 }
 

@@ -37,7 +37,7 @@ struct client_msg {
     bool end;              /* of a publish: its last event ends the stream */
     bool end_ignored;      /* it has "end":"true", which is not a boolean */
     bool ends_later;       /* of an NDJSON line: its request has end=true */
-    struct stream_options stream; /* of a subscribe */
+    struct reader_options options; /* of a subscribe */
     bool pace;     /* of a connection_init: slow me down, rather than refuse */
     bool window;   /* with `pace`: it asks for a publish window */
     bool failover; /* it leaves an isolated node by itself */

@@ -63,7 +63,7 @@ enum problem {
     PROBLEM_SINCE_MALFORMED,
     PROBLEM_RESUME_MALFORMED,
     PROBLEM_END_MALFORMED,
-    PROBLEM_STREAM_MALFORMED, /* see struct stream_options */
+    PROBLEM_STREAM_MALFORMED, /* see struct reader_options */
     PROBLEM_UNTIL_WILDCARD,
     PROBLEM_READER_MALFORMED, /* a filter or an interval; words name the cause
                                */

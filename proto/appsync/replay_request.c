@@ -121,15 +121,15 @@ bool replay_request_take(struct bytes name,
 }
 
 void replay_request_take_interval(struct bytes number,
-                                  struct stream_options *ret)
+                                  struct reader_options *ret)
 {
-    ret->paced = true;
+    ret->has_interval = true;
     if (!text_decimal(number, &ret->interval_ms)) {
         ret->interval_ms = UINT64_MAX;
     }
 }
 
-bool replay_request_take_filter(struct bytes value, struct stream_options *ret)
+bool replay_request_take_filter(struct bytes value, struct reader_options *ret)
 {
     bool meant = bytes_contain_text(value, "{") ||
                  bytes_contain_text(value, "%7B") ||
@@ -144,9 +144,9 @@ bool replay_request_take_filter(struct bytes value, struct stream_options *ret)
     return meant;
 }
 
-bool replay_request_take_stream(struct bytes name,
+bool replay_request_take_option(struct bytes name,
                                 struct bytes value,
-                                struct stream_options *ret,
+                                struct reader_options *ret,
                                 enum problem *ret_problem)
 {
     bool *flag = bytes_equal_text(name, "live")    ? &ret->live

@@ -30,14 +30,14 @@ struct replay_request {
 };
 
 /* What a reader can ask for besides (doc/reference/streams.md). */
-struct stream_options {
-    bool live;      /* a message at the end of the replay */
-    bool until_end; /* it stops at the end of its channel's stream */
-    bool batch;     /* one message for the events that are ready together */
-    bool progress;  /* newer cursors while its channels are quiet */
-    bool observes;  /* "confirm":false: its pongs confirm nothing to sinks */
-    bool shallow;   /* a wildcard of values stands for one segment */
-    bool paced;     /* it has sent intervalMs */
+struct reader_options {
+    bool live;         /* a message at the end of the replay */
+    bool until_end;    /* it stops at the end of its channel's stream */
+    bool batch;        /* one message for the events that are ready together */
+    bool progress;     /* newer cursors while its channels are quiet */
+    bool observes;     /* "confirm":false: its pongs confirm nothing to sinks */
+    bool shallow;      /* a wildcard of values stands for one segment */
+    bool has_interval; /* it has sent intervalMs */
     bool filter_ignored;  /* see replay_request_take_filter() */
     uint64_t interval_ms; /* that number; UINT64_MAX: it is not a whole one */
     struct bytes filter;  /* filter.h; not yet checked. len 0: none */
@@ -61,7 +61,7 @@ bool replay_request_take(struct bytes name,
 
 /* Take the text of a number as intervalMs. */
 void replay_request_take_interval(struct bytes number,
-                                  struct stream_options *ret);
+                                  struct reader_options *ret);
 
 /* Take the value of `filter`, and return whether it is meant for weir.
  *
@@ -69,12 +69,12 @@ void replay_request_take_interval(struct bytes number,
  * JSON object is only reported as ignored. An object in any disguise is taken,
  * and then refused: in a string or a list, URL-encoded twice, or printed by
  * JavaScript as "[object Object]". */
-bool replay_request_take_filter(struct bytes value, struct stream_options *ret);
+bool replay_request_take_filter(struct bytes value, struct reader_options *ret);
 
 /* As replay_request_take(), for live, until, batch and filter. */
-bool replay_request_take_stream(struct bytes name,
+bool replay_request_take_option(struct bytes name,
                                 struct bytes value,
-                                struct stream_options *ret,
+                                struct reader_options *ret,
                                 enum problem *ret_problem);
 
 #endif

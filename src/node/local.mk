@@ -208,6 +208,10 @@ libnode_a_SOURCES = \
 	%D%/delivery/reader_trace.h \
 	%D%/delivery/subscription.c \
 	%D%/delivery/subscription.h \
+	%D%/reader/reader.c \
+	%D%/reader/reader.h \
+	%D%/reader/reader_beginning.c \
+	%D%/reader/reader_beginning.h \
 	%D%/replay/log_page.c \
 	%D%/replay/log_page.h \
 	%D%/replay/replay.c \
@@ -517,8 +521,6 @@ libnode_a_SOURCES = \
 	%D%/source/source_state.h \
 	%D%/stream/stream_end.c \
 	%D%/stream/stream_end.h \
-	%D%/stream/stream_start.c \
-	%D%/stream/stream_start.h \
 	%D%/survey/survey.h \
 	%D%/survey/survey_ask.c \
 	%D%/survey/survey_ask.h \

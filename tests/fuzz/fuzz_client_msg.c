@@ -66,11 +66,11 @@ static void check_filter(const struct client_msg *msg, enum problem problem)
     AUTO_FREE struct filter *filter = NULL;
     struct problem_words words;
 
-    if (problem != PROBLEM_NONE || msg->stream.filter.len == 0) {
+    if (problem != PROBLEM_NONE || msg->options.filter.len == 0) {
         return;
     }
-    check(json_valid(msg->stream.filter));
-    filter = filter_new(msg->stream.filter, 0, &words);
+    check(json_valid(msg->options.filter));
+    filter = filter_new(msg->options.filter, 0, &words);
     if (filter != NULL) {
         (void)filter_matches(filter, &event);
     }

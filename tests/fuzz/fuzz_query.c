@@ -10,13 +10,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void take_option(struct bytes name, struct bytes value)
 {
-    struct stream_options options = {0};
+    struct reader_options options = {0};
     enum problem problem = PROBLEM_NONE;
     struct problem_words words;
 
     if (bytes_equal_text(name, "intervalMs")) {
         replay_request_take_interval(value, &options);
-    } else if (replay_request_take_stream(name, value, &options, &problem) &&
+    } else if (replay_request_take_option(name, value, &options, &problem) &&
                options.filter.len > 0) {
         free(filter_new(options.filter, 0, &words));
     }

@@ -199,9 +199,9 @@ static void subscribed(struct sub *s,
              "subscribed to %.*s",
              (int)channel.len,
              (const char *)channel.data);
-    if (s->channels.stream.live && msg->cursor.data == NULL) {
+    if (s->channels.options.live && msg->cursor.data == NULL) {
         too_old(s);
-    } else if (s->channels.stream.live) {
+    } else if (s->channels.options.live) {
         check(uv_timer_start(&s->probe, on_probe, PROBE_AFTER_MS, 0) == 0);
     } else if (first && s->replays && msg->cursor.data == NULL) {
         say_line(
@@ -448,7 +448,7 @@ int sub_run(const struct options *o, const struct sub_settings *settings)
     s.replays = strcmp(settings->begin, SUB_BEGIN_NOW) != 0;
     sub_channels_init(
         &s.channels, o->operands, o->operand_count, s.settings.begin);
-    s.channels.stream = (struct stream_options){
+    s.channels.options = (struct reader_options){
         /* It also shows that the server knows "until". */
         .live = !settings->follow || settings->until_end,
         .until_end = settings->until_end,

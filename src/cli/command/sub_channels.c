@@ -53,17 +53,17 @@ static void begin_write(const struct sub_channels *c,
         buffer_text(
             out, c->channels[index].subscribed ? "\"cursor\":true" : c->begin);
     }
-    buffer_text(out, c->stream.live ? ",\"live\":true" : "");
-    buffer_text(out, c->stream.until_end ? ",\"until\":\"end\"" : "");
-    buffer_text(out, c->stream.batch ? ",\"batch\":true" : "");
-    buffer_text(out, c->stream.observes ? ",\"confirm\":false" : "");
+    buffer_text(out, c->options.live ? ",\"live\":true" : "");
+    buffer_text(out, c->options.until_end ? ",\"until\":\"end\"" : "");
+    buffer_text(out, c->options.batch ? ",\"batch\":true" : "");
+    buffer_text(out, c->options.observes ? ",\"confirm\":false" : "");
     buffer_text(out, ",\"progress\":true");
-    if (c->stream.filter.len > 0) {
+    if (c->options.filter.len > 0) {
         buffer_text(out, ",\"filter\":");
-        buffer_append(out, c->stream.filter);
+        buffer_append(out, c->options.filter);
     }
-    if (c->stream.interval_ms > 0) {
-        buffer_printf(out, ",\"intervalMs\":%" PRIu64, c->stream.interval_ms);
+    if (c->options.interval_ms > 0) {
+        buffer_printf(out, ",\"intervalMs\":%" PRIu64, c->options.interval_ms);
     }
 }
 

@@ -16,7 +16,7 @@ struct sub_channels {
     const char *begin; /* the member that says where new ones begin */
     const char *const *names;
     size_t count;
-    struct stream_options stream; /* set after sub_channels_init() */
+    struct reader_options options; /* set after sub_channels_init() */
     size_t finished;
     struct {
         struct buffer cursor; /* empty: none came */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The ways in which a subscription is given its events. Each is a const row
- * beside the code of those who speak it (ws_format, event_stream, history), and
- * whoever delivers asks the row, never which one it is: another way to deliver
- * is a file and a row. */
+/* The ways in which a subscription gets its events: as WebSocket messages, as
+ * an event stream, in a history response, or in a sink's requests. Each format
+ * is a constant table beside its protocol's code. The code that delivers only
+ * calls the table, and never asks which format it has. */
 #ifndef NODE_DELIVERY_FORMAT_H
 #define NODE_DELIVERY_FORMAT_H
 
@@ -13,6 +13,7 @@
 
 struct client;
 struct event;
+struct replay_page;
 struct subscription;
 
 /* Functions are called for clients that subscribe (client_subscribes()). */
@@ -46,11 +47,16 @@ struct format {
                  uint64_t *ret_bytes,
                  uint64_t *ret_count);
 
-    /* Tell it where it begins: at the position `at`, and within that snapshot
-     * of values unless `snapshot` is empty. NULL: it does not ask. */
+    /* Confirm to the client that it begins at the position `at`, and within
+     * that snapshot of values unless `snapshot` is empty. May be NULL. */
     void (*begun)(struct subscription *subscription,
                   const struct vector *at,
                   const struct vector *snapshot);
+
+    /* With this page, the backward search for its start has ended. False: its
+     * replay was replaced, or it has ended. NULL: it accepts any start. */
+    bool (*found)(struct subscription *subscription,
+                  const struct replay_page *page);
 
     /* Events that `at` covers are still retained (REPLAY_MODE_PROBE). */
     void (*older)(struct subscription *subscription, const struct vector *at);
@@ -63,8 +69,8 @@ struct format {
     void (*progress)(struct subscription *subscription,
                      const struct cursor *cursor);
 
-    /* Its stream has finished or is abandoned (stream_end.h). It ends where it
-     * is: see replay_cursor_now(). */
+    /* End it: its stream has finished or is abandoned (stream_end.h), or
+     * `page_end` has said that it is complete. */
     void (*finish)(struct subscription *subscription,
                    struct moment now,
                    enum answer_stream outcome);
@@ -78,12 +84,14 @@ struct format {
      * NULL: never. */
     bool (*lags)(const struct subscription *subscription);
 
-    /* It was given a page, behind which it is at `at`; `present`: there is no
-     * more. False: it has ended with that. NULL: it never does. */
+    /* Count the page that it has just been given. `present`: no event follows
+     * for now. It must not end the subscription. If it returns false, `finish`
+     * follows with `ret_outcome`, which is ANSWER_STREAM_OPEN unless it is set
+     * here. May be NULL. */
     bool (*page_end)(struct subscription *subscription,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present);
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome);
 
     /* Its key has ended (PROBLEM_KEY_ENDED), its namespace is gone
      * (PROBLEM_NAMESPACE_UNKNOWN), or the log cannot be read

@@ -3,7 +3,6 @@
 #include "src/node/fanout/subscriber.h"
 
 #include "base/check.h"
-#include "base/inlining.h"
 #include "base/larger.h"
 #include "proto/appsync/replay_request.h"
 #include "src/node/auth/lease.h"
@@ -112,16 +111,6 @@ static void follow_interval(struct subscription *s)
     s->takes_live = takes_live(s);
 }
 
-static INLINE_NEVER void set_filter(struct subscription *s, struct bytes text)
-{
-    struct problem_words unused;
-    struct filter *filter =
-        filter_new(text, s->client->shard->options.seed, &unused);
-
-    check(filter != NULL);
-    subscription_set_filter(s, filter);
-}
-
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params)
@@ -142,13 +131,8 @@ struct subscription *subscriber_add(struct client *client,
     if (s->latest) {
         replay_ended_enter(s, params.ended);
     }
-    if (params.options != NULL && params.options->filter.len > 0) {
-        set_filter(s, params.options->filter);
-    }
     if (s->latest && s->format->live) {
-        if (params.options != NULL) {
-            s->links[0].asked_ms = (uint16_t)params.options->interval_ms;
-        }
+        s->links[0].asked_ms = params.interval_ms;
         limit_lag(s);
         follow_interval(s);
     }
@@ -284,11 +268,7 @@ void subscriber_check(const struct client *client)
         check(!(s->suspended & SUSPEND_LOOKUP) || client->resume != NULL);
         if (r != NULL) {
             check(r->allowed_place == 0 || s->suspended == SUSPEND_RECHECK);
-            check(!s->suspended || r->allowed_place != 0 ||
-                  list_empty(&r->node));
-            check(!replay_is_resting(r) ||
-                  (s->latest && !r->parked && list_empty(&r->node)));
-            check(!r->parked || (s->suspended && list_empty(&r->wait_node)));
+            replay_queue_check(r);
             check(r->snapshot->count == 0 ||
                   (s->latest && !s->format->unscoped));
             replay_position_check(&r->position);

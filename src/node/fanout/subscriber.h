@@ -9,7 +9,6 @@
 
 struct cursor_ended;
 struct grant;
-struct stream_options;
 
 /* See subscription_new(). */
 struct subscriber_params {
@@ -19,10 +18,7 @@ struct subscriber_params {
     size_t pattern_count;
     uint64_t after_place;             /* live events follow it */
     const struct cursor_ended *ended; /* of its client's cursor; may be NULL */
-
-    /* Its filter and interval, which stream_start_check() has accepted. May be
-     * NULL. */
-    const struct stream_options *options;
+    uint16_t interval_ms;             /* its client's intervalMs, or 0 */
 };
 
 /* Subscribe the client for as long as `grant` lasts; that is NULL for the

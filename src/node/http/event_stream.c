@@ -30,13 +30,10 @@
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
-#include "src/node/presence/presence.h"
-#include "src/node/replay/replay.h"
+#include "src/node/reader/reader.h"
 #include "src/node/replay/replay_cursor.h"
-#include "src/node/replay/replay_find.h"
-#include "src/node/replay/replay_state.h"
+#include "src/node/replay/replay_page.h"
 #include "src/node/stream/stream_end.h"
-#include "src/node/stream/stream_start.h"
 
 /* A proxy that compresses or gathers would hold events back; nginx asks in
  * X-Accel-Buffering whether it may. */
@@ -133,6 +130,7 @@ static void answer_head(struct client *c,
 {
     struct buffer *out;
 
+    shard_count(c->shard, http_requests, 1);
     c->keep_alive = false; /* the stream ends with the connection */
     out = http_answer_begin(c, now, 200, STREAM_CACHE);
     http_reply_field(
@@ -185,12 +183,12 @@ static void settle_cursor(struct subscription *s, bool has_events)
 }
 
 static bool page_end(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present)
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome)
 {
-    settle_cursor(s, s->client->shard->replays->page.count > 0);
-    return stream_end_page(s, now, at, present);
+    settle_cursor(s, page->count > 0);
+    return stream_end_page(s, page, present, ret_outcome);
 }
 
 static void begun(struct subscription *s,
@@ -255,19 +253,11 @@ static void presence(struct subscription *s, struct bytes json)
     answer_stream_presence(delivery_output(s->client), json);
 }
 
-static void dropped(struct subscription *s)
-{
-    access_drop(s);
-    stream_end_drop(s);
-    presence_leave(s);
-    connection_event_subscription(s, "unsubscribed");
-    connection_record_dropped(s);
-}
-
 #define FORMAT                                                             \
     .live = true, .cursors = true, .begun = begun, .caught_up = caught_up, \
     .finish = finish, .gap = gap, .page_end = page_end, .end = end,        \
-    .presence = presence, .progress = progress, .dropped = dropped
+    .presence = presence, .progress = progress, .found = reader_found,     \
+    .dropped = reader_close
 
 static const struct format formats[] = {
     [STREAM_ENVELOPES] = {.print = answer_stream_event, FORMAT},
@@ -367,32 +357,17 @@ static const struct lease_further *hold_others(
     return e->leases;
 }
 
-static void begin(struct client *c,
-                  struct moment now,
-                  const struct stream_request *request,
-                  struct replay_start *start,
-                  struct presence *seats)
+static const struct lease_further *accept(const struct reader_request *reader,
+                                          struct subscription *s)
 {
-    struct subscription *s = subscriber_add(
-        c,
-        request->grant,
-        (struct subscriber_params){.format = &formats[request->format],
-                                   .id = bytes_text(request->name),
-                                   .patterns = request->patterns,
-                                   .pattern_count = request->pattern_count,
-                                   .after_place = start->position.place - 1,
-                                   .ended = start->ended,
-                                   .options = &request->options});
+    const struct stream_request *request = reader->context;
+    struct client *c = s->client;
+    struct moment now = c->shard->now;
 
-    s->progress = request->options.progress;
-    presence_attach(s, seats);
+    answer_head(c, now, request);
     connection_record_open(c);
     connection_event_connected(c, request->grant);
-    connection_event_subscription(s, "subscribed");
     c->protocol = &protocol;
-    access_admit(s, request->grants, NULL, hold_others(s, request));
-    http_request_free(c->request);
-    c->request = NULL;
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);
@@ -400,48 +375,32 @@ static void begin(struct client *c,
     if (c->shard->isolated) {
         isolation(c);
     }
-    if (start->position.mode != REPLAY_MODE_LAST) {
-        begun(s, &start->at, &start->snapshot);
-    }
-    if (request->options.until_end) {
-        stream_end_begin(s);
-    }
-    if (request->begin.kind != REPLAY_NONE || start->tells_live ||
-        s->until_end || s->latest) {
-        replay_begin(s, start);
-    }
-    if (s->replay == NULL) {
-        settle_cursor(s, false);
-    }
+    return hold_others(s, request);
 }
 
-static enum problem answer(struct client *c,
-                           struct moment now,
-                           const struct stream_request *request,
-                           struct replay_start *start)
+static enum problem begin(struct reader_request *reader, struct moment now)
 {
-    struct presence *seats = NULL;
-    enum problem problem = PROBLEM_NONE;
+    struct client *c = reader->client;
+    struct replay_start start;
+    enum problem problem = reader_find(reader, &start);
 
-    if (!c->head_only) {
-        problem = presence_enter(c,
-                                 request->grant,
-                                 request->patterns,
-                                 request->pattern_count,
-                                 request->presence,
-                                 &seats);
-    }
-    if (problem != PROBLEM_NONE) {
+    if (problem != PROBLEM_NONE || http_answer_condition(c, now)) {
         return problem;
     }
-    shard_count(c->shard, http_requests, 1);
-    answer_head(c, now, request);
     if (c->head_only) {
+        answer_head(c, now, reader->context);
         client_leave(c, now);
-    } else {
-        begin(c, now, request, start, seats);
+    } else if ((problem = reader_open(reader, &start)) == PROBLEM_NONE) {
+        struct subscription *s =
+            list_entry(c->subscriptions.next, struct subscription, client_node);
+
+        http_request_free(c->request);
+        c->request = NULL;
+        if (s->replay == NULL) {
+            settle_cursor(s, false);
+        }
     }
-    return PROBLEM_NONE;
+    return problem;
 }
 
 static bool is_returning(const struct client *c)
@@ -460,7 +419,6 @@ bool event_stream_retry(struct client *client,
         (request.token.len == 0 && !client->by_cookie)) {
         return false;
     }
-    shard_count(client->shard, http_requests, 1);
     answer_head(client, now, &request);
     client_leave(client, now);
     return true;
@@ -482,11 +440,20 @@ static enum problem refuse(const struct stream_request *request,
 
 enum problem event_stream_open(struct client *client, struct moment now)
 {
-    struct shard *shard = client->shard;
     struct stream_request request;
-    struct replay_start start;
-    struct problem_words words;
     enum problem problem = stream_request_read(client, &request);
+    CLEANUP(reader_request_done)
+    struct reader_request reader = {.client = client,
+                                    .format = &formats[request.format],
+                                    .id = bytes_text(request.name),
+                                    .patterns = request.patterns,
+                                    .grants = request.grants,
+                                    .pattern_count = request.pattern_count,
+                                    .begin = &request.begin,
+                                    .options = &request.options,
+                                    .presence = request.presence,
+                                    .accept = accept,
+                                    .context = &request};
 
     if (problem != PROBLEM_NONE) {
         return refuse(&request, problem);
@@ -502,20 +469,8 @@ enum problem event_stream_open(struct client *client, struct moment now)
         http_answer_done(client, now);
         return PROBLEM_NONE;
     }
-    if (http_query_wrong_cell(client,
-                              RIGHT_SUBSCRIBE,
-                              request.grant,
-                              request.patterns,
-                              request.pattern_count)) {
+    if (http_query_refuses(&reader, RIGHT_SUBSCRIBE)) {
         return PROBLEM_NONE;
-    }
-    if (!stream_start_check(shard,
-                            request.patterns,
-                            request.pattern_count,
-                            &request.options,
-                            &words)) {
-        problem = refuse(&request, PROBLEM_READER_MALFORMED);
-        return http_answer_refuse(client, problem, "%s", words.message);
     }
     /* This comes first, so that a request that waits calls no handler twice. If
      * a later step refuses it, owner_settle() releases the count. */
@@ -530,18 +485,6 @@ enum problem event_stream_open(struct client *client, struct moment now)
                                                 request.pattern_count,
                                                 .retries = is_returning(client),
                                                 .stream = true});
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    problem = stream_start_find(shard,
-                                request.patterns,
-                                request.pattern_count,
-                                &request.begin,
-                                &request.options,
-                                &start);
-    start.tells_live = request.options.live;
-    if (problem == PROBLEM_NONE && !http_answer_condition(client, now)) {
-        problem = answer(client, now, &request, &start);
-    }
-    return refuse(&request, problem);
+    return problem != PROBLEM_NONE ? problem
+                                   : refuse(&request, begin(&reader, now));
 }

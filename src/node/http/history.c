@@ -8,7 +8,6 @@
 #include "base/larger.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
-#include "src/node/access/access.h"
 #include "src/node/access/access_call.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
@@ -20,12 +19,12 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/reader/reader.h"
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/replay/replay_gap.h"
 #include "src/node/replay/replay_state.h"
 #include "src/node/stream/stream_end.h"
-#include "src/node/stream/stream_start.h"
 
 #include <stdlib.h>
 
@@ -61,8 +60,9 @@ struct history {
     size_t filtered_bytes;    /* likewise; see struct log_page */
     struct limiter_cost rate; /* of its user's reading */
     struct buffer body;
-    bool full; /* it reads on only to see whether an event follows */
-    bool more;
+    bool full;     /* it reads on only to see whether an event follows */
+    bool more;     /* the current page did not fit */
+    bool present;  /* no event follows the current page */
     bool backward; /* it has `before` */
     bool counted;  /* `before` or `last` has bounded its search already */
     bool begun;    /* `body` has an item */
@@ -76,7 +76,7 @@ struct history_request {
     struct channel_name pattern;
     uint64_t limit;
     uint64_t wait_s;
-    struct stream_options options;
+    struct reader_options options;
     struct bytes before; /* in the shard's text; without data if absent */
     struct replay_request begin; /* last, because its cursor is not cleared */
 };
@@ -101,7 +101,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     struct history_request *request = context;
     enum problem problem;
 
-    if (replay_request_take_stream(name, value, &request->options, &problem)) {
+    if (replay_request_take_option(name, value, &request->options, &problem)) {
         return bytes_equal_text(name, "live") ? PROBLEM_QUERY_MALFORMED
                                               : problem;
     }
@@ -142,9 +142,6 @@ static enum problem read_query(struct client *c,
     if (problem != PROBLEM_NONE || request->pattern.len == 0) {
         return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
     }
-    if (request->options.until_end && request->pattern.wildcard) {
-        return PROBLEM_UNTIL_WILDCARD;
-    }
     if (request->before.data != NULL) {
         if (request->begin.kind != REPLAY_NONE || request->wait_s > 0 ||
             request->options.until_end) {
@@ -157,26 +154,6 @@ static enum problem read_query(struct client *c,
         request->begin.kind = REPLAY_ALL;
     }
     return problem;
-}
-
-static struct history *new_history(const struct history_request *request,
-                                   uint64_t wait_ms_max,
-                                   struct moment now)
-{
-    struct history *h = alloc_zero(sizeof(*h));
-    uint64_t wait_ms = request->wait_s * 1000;
-
-    h->limit = request->limit;
-    h->backward = request->before.data != NULL;
-    h->counted = h->backward || request->begin.kind == REPLAY_LAST;
-    if (wait_ms_max == 0) {
-        wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
-    }
-    wait_ms = smaller(wait_ms, wait_ms_max);
-    h->deadline_ms = wait_ms > 0 ? now.mono_ms + wait_ms : 0;
-    buffer_init(&h->body, BODY_BYTES_MAX);
-    answer_history_begin(&h->body, request->options.batch);
-    return h;
 }
 
 /* The body takes all of the log's page or none of it. If there is no memory for
@@ -250,12 +227,11 @@ static void dropped(struct subscription *s)
     struct history *h = s->client->history;
 
     s->client->history = NULL;
-    access_drop(s);
-    stream_end_drop(s);
     buffer_done(&h->body);
     free(h->previous);
     free(h->gap);
     free(h);
+    reader_close(s);
 }
 
 /* Answer with what it has; `next`: the cursor behind that. */
@@ -293,15 +269,40 @@ static void answer(struct client *client, struct moment now, bool more)
     }
 }
 
+/* Respond after the current page, or before it if that did not fit. */
 static void finish(struct subscription *s,
                    struct moment now,
                    enum answer_stream outcome)
 {
+    struct client *c = s->client;
+    const struct history *h = c->history;
+    const struct replay_page *page = &c->shard->replays->page;
     struct cursor next;
 
-    replay_cursor_now(s, &next);
-    answer_with(
-        s->client, now, &next, (struct answer_page){.outcome = outcome});
+    if (outcome != ANSWER_STREAM_OPEN) {
+        replay_cursor_now(s, &next);
+        answer_with(c, now, &next, (struct answer_page){.outcome = outcome});
+    } else if (h->more && !h->full && h->deadline_ms == 0 &&
+               (h->counted || !h->begun)) {
+        /* Without memory, a page would look empty, or `last` would lack its
+         * newest events. A long poll may be empty, and needs its cursor to miss
+         * nothing. */
+        leave(c, now, PROBLEM_BUSY, bytes_of(NULL, 0));
+    } else if (h->more) {
+        answer(c, now, true);
+    } else {
+        vector_copy(&next.at, &page->at);
+        if (h->present && !s->latest) {
+            vector_merge(&next.at,
+                         h->backward ? s->replay->before
+                                     : &c->shard->fanout->vector);
+        }
+        if (h->present && !h->backward) {
+            replay_gap_shed(c->shard, &next.at);
+        }
+        replay_cursor(s, &next.at, &page->snapshot, &next);
+        answer_with(c, now, &next, (struct answer_page){.more = !h->present});
+    }
 }
 
 static bool is_erasure(const struct answer_gap *gap)
@@ -345,70 +346,40 @@ static bool gap(struct subscription *s,
     return true;
 }
 
-/* A page is answered when an event follows that does not fit, or at the end,
- * also when its cursor covers what has yet to come here; one that waits does so
- * live, or until that has come. */
+/* The response is complete when an event follows that does not fit, when a
+ * filter has hidden too much, or when no event follows. In the last case, a
+ * long poll that has nothing yet continues live. */
 static bool page_end(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present)
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome)
 {
     struct history *h = s->client->history;
-    struct limiter *limiter = s->client->shard->options.limiter;
-    const struct fanout *f = s->client->shard->fanout;
-    const struct replays *all = s->client->shard->replays;
+    const struct shard *shard = s->client->shard;
     bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
-    struct cursor next;
 
-    /* Without memory, a page would look empty, or `last` would lack its newest
-     * events. A long poll may be empty, and needs its cursor to miss nothing.
-     */
-    if (h->more && !h->full && h->deadline_ms == 0 &&
-        (h->counted || !h->begun)) {
-        leave(s->client, now, PROBLEM_BUSY, bytes_of(NULL, 0));
-        return false;
-    }
     if (h->more) {
-        answer(s->client, now, true);
         return false;
     }
-    h->rate.amount = all->page.bytes + all->page.filtered_bytes;
+    h->rate.amount = page->bytes + page->filtered_bytes;
     if (h->rate.per_s > 0 && h->rate.amount > 0) {
-        (void)limiter_spend(limiter, now, &h->rate, 1, LIMITER_OWE);
+        (void)limiter_spend(
+            shard->options.limiter, shard->now, &h->rate, 1, LIMITER_OWE);
     }
-    if (s->latest) {
-        replay_ended_update(&all->ended, &all->page, &h->ended);
-    }
-    if (!stream_end_page(s, now, at, present)) {
-        return false;
-    }
-    h->count += all->page.count;
-    h->bytes += all->page.bytes;
+    h->count += page->count;
+    h->bytes += page->bytes;
+    h->filtered_bytes += page->filtered_bytes;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
+    h->present = present;
     if (s->latest) { /* the end of a round, so that no channel comes twice */
-        present = all->page.next.place > s->replay->stored_place &&
-                  !all->page.waits && !all->page.nulls_left;
+        replay_ended_update(&shard->replays->ended, page, &h->ended);
+        h->present = page->next.place > s->replay->stored_place &&
+                     !page->waits && !page->nulls_left;
     }
-    h->filtered_bytes += all->page.filtered_bytes;
-    if (!present && !h->counted &&
-        h->filtered_bytes > LOG_PAGE_FILTERED_BYTES_MAX) {
-        replay_cursor(s, at, &all->page.snapshot, &next);
-        answer_with(s->client, now, &next, (struct answer_page){.more = true});
-        return false;
-    }
-    if (!present || (waits && !s->client->peer_done)) {
-        return true;
-    }
-    vector_copy(&next.at, at);
-    if (!s->latest) {
-        vector_merge(&next.at, h->backward ? s->replay->before : &f->vector);
-    }
-    if (!h->backward) {
-        replay_gap_shed(s->client->shard, &next.at);
-    }
-    replay_cursor(s, &next.at, &all->page.snapshot, &next);
-    answer_with(s->client, now, &next, (struct answer_page){0});
-    return false;
+    return stream_end_page(s, page, present, ret_outcome) &&
+           (h->present ? waits && !s->client->peer_done
+                       : h->counted ||
+                             h->filtered_bytes <= LOG_PAGE_FILTERED_BYTES_MAX);
 }
 
 void history_fail(struct client *client,
@@ -427,7 +398,7 @@ void history_timeout(struct client *client, struct moment now)
 {
     const struct replay *replay = client->history->subscription->replay;
 
-    if (replay != NULL && replay->parked) { /* it awaits a recheck */
+    if (replay != NULL && replay->awaits == REPLAY_AWAITS_PERMISSION) {
         client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
         return;
     }
@@ -452,123 +423,108 @@ void history_input_ended(struct client *client, struct moment now)
 #define FORMAT                                                        \
     .cursors = true, .add = add, .room = room, .older = older,        \
     .finish = finish, .gap = gap, .lags = lags, .page_end = page_end, \
-    .end = end, .dropped = dropped
+    .found = reader_found, .end = end, .dropped = dropped
 
 static const struct format formats[] = {
     {.print = answer_history_event, FORMAT},
     {.print = answer_batch_item, .batch = true, FORMAT},
 };
 
-static void begin(struct client *client,
-                  struct moment now,
-                  const struct grant *grant,
-                  const struct history_request *request,
-                  struct replay_start *start)
+static const struct lease_further *accept(const struct reader_request *reader,
+                                          struct subscription *s)
 {
-    struct shard *shard = client->shard;
-    struct vector before;
-    struct history *h =
-        new_history(request, shard->options.history_wait_ms_max, now);
-    struct subscription *s = subscriber_add(
-        client,
-        grant,
-        (struct subscriber_params){.format = &formats[request->options.batch],
-                                   .patterns = &request->pattern,
-                                   .pattern_count = 1,
-                                   .after_place = shard->fanout->place,
-                                   .ended = start->ended,
-                                   .options = &request->options});
+    const struct history_request *request = reader->context;
+    struct client *client = s->client;
+    const struct shard *shard = client->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct history *h = alloc_zero(sizeof(*h));
+    uint64_t wait_ms_max = shard->options.history_wait_ms_max;
+    uint64_t wait_ms =
+        smaller(request->wait_s * 1000,
+                wait_ms_max != 0 ? wait_ms_max : HISTORY_WAIT_MS_DEFAULT);
 
-    if (s->latest && start->ended != NULL) {
-        h->ended = *start->ended;
-    }
-    access_admit(s, &grant, NULL, NULL);
     h->subscription = s;
-    h->rate = limit_reading(client, grant);
+    h->limit = request->limit;
+    h->backward = request->before.data != NULL;
+    h->counted = h->backward || request->begin.kind == REPLAY_LAST;
+    h->rate = limit_reading(client, reader->grants[0]);
+    (void)lookup->vector(lookup->context, &h->had);
+    buffer_init(&h->body, BODY_BYTES_MAX);
+    answer_history_begin(&h->body, request->options.batch);
     client->history = h;
     client->state = CLIENT_HISTORY;
     client_wait_stop(client);
-    (void)shard->options.lookup.vector(shard->options.lookup.context, &h->had);
-    if (h->deadline_ms != 0) {
+    if (wait_ms > 0) {
+        h->deadline_ms = shard->now.mono_ms + wait_ms;
         client_timer_start(client, h->deadline_ms);
     }
-    if (h->backward) {
-        bool fits = owner_charge(client, &grant->terms, BEFORE_BYTES_MAX);
-        size_t bytes = fits ? BEFORE_BYTES_MAX : BEFORE_BYTES_MAX / 12;
-        struct vector snapshot;
+    return NULL;
+}
 
-        if (s->scope != NULL) {
-            vector_copy(&before, &start->at);
-        } else {
-            (void)origin_table_expand(shard->options.registry,
-                                      &request->begin.after,
-                                      &before,
-                                      &snapshot);
-            vector_merge(&before, &snapshot);
-        }
-        scope_check_drop(&shard->options, s->scope, &h->had, &before);
-        replay_find_before(&shard->options, &before, h->limit, bytes, start);
-        if (!scope_covers(s->scope, &shard->fanout->vector, &before)) {
-            client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
-        }
+static enum problem begin(struct reader_request *reader, struct moment now)
+{
+    struct client *c = reader->client;
+    const struct subscription *s;
+    struct replay_start start;
+    enum problem problem = reader_find(reader, &start);
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
-    if (request->options.until_end) {
-        stream_end_begin(s);
+    if (reader->before_count > 0 &&
+        !owner_charge(c, &reader->grants[0]->terms, reader->before_bytes)) {
+        reader->before_bytes /= 12;
     }
-    /* A long poll follows a channel, and must not pay for `previous`. */
-    if (!s->latest && request->begin.kind != REPLAY_ALL &&
-        (request->begin.kind != REPLAY_AFTER || request->wait_s == 0)) {
-        start->position.back.probes = REPLAY_PROBES_MAX;
+    check(reader_open(reader, &start) == PROBLEM_NONE); /* without presence */
+    s = c->history->subscription;
+    if (s->latest && start.ended != NULL) {
+        c->history->ended = *start.ended;
     }
-    replay_begin(s, start);
+    if (c->history->backward &&
+        !scope_covers(s->scope, &c->shard->fanout->vector, s->replay->before)) {
+        client_timer_start(c, now.mono_ms + BEFORE_WAIT_MS);
+    }
+    return PROBLEM_NONE;
 }
 
 enum problem history_open(struct client *client, struct moment now)
 {
     struct history_request request;
     struct authorization auth;
-    struct replay_start start;
-    struct problem_words words;
     enum problem problem = read_query(client, &request);
+    enum replay_kind kind = request.begin.kind;
+    CLEANUP(reader_request_done)
+    struct reader_request reader = {
+        .client = client,
+        .format = &formats[request.options.batch],
+        .patterns = &request.pattern,
+        .grants = &auth.grant,
+        .pattern_count = 1,
+        .begin = &request.begin,
+        .options = &request.options,
+        .before_count = request.before.data != NULL ? request.limit : 0,
+        .before_bytes = BEFORE_BYTES_MAX,
+
+        /* A long poll follows a channel, and must not pay for `previous`. */
+        .asks_older =
+            kind != REPLAY_ALL && (kind != REPLAY_AFTER || request.wait_s == 0),
+        .accept = accept,
+        .context = &request};
 
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
-    if (problem == PROBLEM_NONE &&
-        http_query_wrong_cell(
-            client, RIGHT_HISTORY, auth.grant, &request.pattern, 1)) {
+    if (problem != PROBLEM_NONE || http_query_refuses(&reader, RIGHT_HISTORY)) {
         return problem;
     }
-    if (problem == PROBLEM_NONE &&
-        !stream_start_check(
-            client->shard, &request.pattern, 1, &request.options, &words)) {
-        return http_answer_refuse(
-            client, PROBLEM_READER_MALFORMED, "%s", words.message);
-    }
-    if (problem == PROBLEM_NONE) {
-        problem = access_call_ask(
-            client,
-            (struct access_request){&request.pattern, &auth.grant, .count = 1});
-    }
-    if (problem == PROBLEM_NONE && request.before.data != NULL &&
-        auth.rules->window.channel.latest) {
-        problem = PROBLEM_KEEP_BEFORE;
-    }
+    problem = access_call_ask(
+        client,
+        (struct access_request){&request.pattern, &auth.grant, .count = 1});
+
     /* The limit comes first, because finding the start may read the log. */
     if (problem == PROBLEM_NONE) {
         problem = limit_enter_request(
             client, auth.grant, request.wait_s > 0 ? LIMIT_POLL : LIMIT_PAGE);
     }
-    if (problem == PROBLEM_NONE) {
-        problem = stream_start_find(client->shard,
-                                    &request.pattern,
-                                    1,
-                                    &request.begin,
-                                    &request.options,
-                                    &start);
-    }
-    if (problem == PROBLEM_NONE) {
-        begin(client, now, auth.grant, &request, &start);
-    }
-    return problem;
+    return problem != PROBLEM_NONE ? problem : begin(&reader, now);
 }

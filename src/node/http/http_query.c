@@ -11,6 +11,7 @@
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/reader/reader.h"
 #include "src/node/scope/scope.h"
 
 enum problem http_query_read(struct client *client,
@@ -133,29 +134,16 @@ enum problem http_query_end(struct client *client, bool allowed, bool *ret)
     return publish_refusal_malformed(client, problem);
 }
 
-bool http_query_wrong_cell(struct client *client,
-                           enum right right,
-                           const struct grant *grant,
-                           const struct channel_name *patterns,
-                           size_t pattern_count)
+bool http_query_refuses(struct reader_request *reader, enum right right)
 {
-    const struct shard *shard = client->shard;
+    struct client *c = reader->client;
     CLEANUP(referral_done) struct referral referral = {0};
+    enum problem problem = reader_check(reader, right, &referral);
 
-    if (!referral_find(&referral, client, patterns, pattern_count)) {
-        return false;
+    if (problem != PROBLEM_NONE) {
+        http_answer_problem(c, c->shard->now, problem, &referral.words, NULL);
     }
-    /* First, because the response ends the request that the record reads. */
-    (void)client_record_refusal(
-        client,
-        &(struct client_refusal){.right = right,
-                                 .problem = PROBLEM_WRONG_CELL,
-                                 .channel =
-                                     pattern_count == 1 ? patterns : NULL,
-                                 .grant = grant});
-    http_answer_problem(
-        client, shard->now, PROBLEM_WRONG_CELL, &referral.words, NULL);
-    return true;
+    return problem != PROBLEM_NONE;
 }
 
 /* Browsers cannot set a header, and proxies cannot change a signed query. */

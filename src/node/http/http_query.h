@@ -46,14 +46,9 @@ bool http_query_raw(struct client *client);
  * The rest of the query is not checked. A problem is recorded as a refusal. */
 enum problem http_query_end(struct client *client, bool allowed, bool *ret);
 
-/* Respond with WrongCellError if a pattern can meet a partition that this cell
- * does not take. Returns whether it has. `right` and `grant` are for the
- * record of the refusal. */
-bool http_query_wrong_cell(struct client *client,
-                           enum right right,
-                           const struct grant *grant,
-                           const struct channel_name *patterns,
-                           size_t pattern_count);
+/* Whether reader_check() refuses the reader. If so, this has responded. */
+struct reader_request;
+bool http_query_refuses(struct reader_request *reader, enum right right);
 
 /* For an isolated node: respond with 503 if the request asks to avoid such a
  * node. Returns whether it has. */

@@ -56,7 +56,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     struct stream_request *request = context;
     enum problem problem;
 
-    if (replay_request_take_stream(name, value, &request->options, &problem)) {
+    if (replay_request_take_option(name, value, &request->options, &problem)) {
         return PROBLEM_NONE; /* another value is the application's own */
     }
     /* Rails, PHP and axios write an object of lists as filter[a][]=1. */
@@ -149,10 +149,7 @@ static enum problem read_query(struct client *c, struct stream_request *request)
     if (problem != PROBLEM_NONE || request->pattern_count == 0) {
         return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
     }
-    return request->options.until_end &&
-                   (request->pattern_count > 1 || request->patterns[0].wildcard)
-               ? PROBLEM_UNTIL_WILDCARD
-               : choose_format(request);
+    return choose_format(request);
 }
 
 /* What a browser's EventSource sends when it comes back is newer than what the

@@ -32,7 +32,7 @@ struct stream_request {
     const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
     const struct grant *grant; /* the last of those */
     size_t pattern_count;
-    struct stream_options options;
+    struct reader_options options;
     enum stream_format format;
     char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
     bool raw;

@@ -14,6 +14,7 @@
 #include "src/node/delivery/format.h"
 #include "src/node/delivery/subscription.h"
 #include "src/node/presence/presence_text.h"
+#include "src/node/replay/replay.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -134,11 +135,13 @@ static struct bytes catch_up(struct presences *all, struct presence *p)
     return buffer_view(&all->text);
 }
 
+/* A reader that still searches for its start is not yet confirmed. */
 static bool can_receive(const struct subscription *s)
 {
     const struct client *c = s->client;
 
     return client_subscribes(c) && !(s->suspended & SUSPEND_RECHECK) &&
+           !replay_is_searching(s->replay) &&
            c->out.len <= c->shard->options.rules.limits->send_buffer_max;
 }
 

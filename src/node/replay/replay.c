@@ -234,15 +234,6 @@ void replay_advance(struct replay *replay, const struct replay_page *page)
     replay->at = cursor_compact(&page->at, &page->snapshot, &replay->snapshot);
 }
 
-/* Its position has changed, so its group wants another page than it does. */
-static void leave_group(struct replay *replay)
-{
-    if (!list_empty(&replay->node)) {
-        list_remove(&replay->wait_node);
-        replay_queue_offer(replay->subscription->client);
-    }
-}
-
 void replay_end_round_at(struct replay *replay, uint64_t place)
 {
     struct replay_position *p = &replay->position;
@@ -250,7 +241,7 @@ void replay_end_round_at(struct replay *replay, uint64_t place)
     if (p->mode == REPLAY_MODE_VALUES && p->horizon < p->place &&
         p->place <= place) {
         p->horizon = place;
-        leave_group(replay);
+        replay_queue_regroup(replay);
     }
 }
 
@@ -268,16 +259,14 @@ void replay_rewind(struct replay *replay,
         return;
     }
     replay->position.place = place;
-    leave_group(replay);
+    replay_queue_regroup(replay);
 }
 
 void replay_end(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;
 
-    list_remove(&replay->wait_node);
-    list_remove(&replay->node);
-    heap_remove(&shard->replays->queue.resting, &replay->rest);
+    replay_queue_leave(replay);
     list_push_back(&shard->fanout->ended_replays, &replay->node);
     replay->subscription->replay = NULL;
 }

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A subscription that is not live: it begins in the past, or its client's send
- * buffer was full when an event came. It is a place in the log and a cursor,
- * and is given pages of the log (replay_give), as fast as its socket drains,
- * until it meets the place that the shard has walked to. It is live from there,
- * with nothing missed and nothing twice.
+ * buffer was full when an event came. A replay holds a place in the log and a
+ * cursor. It gets pages of the log (replay_give.h) as fast as its socket
+ * drains. When it reaches the shard's place, the subscription is live, without
+ * a missed or repeated event.
  *
- * What it can no longer have it is told: a page begins with a gap when events
- * have left the log that it has not seen, and a record whose predecessor it has
- * not seen either comes after one. A client that knows no gaps is closed.
+ * A page begins with a gap if the reader lacks events that are gone. A client
+ * without cursors would not understand a gap, so its connection is closed.
  *
- * Before it reads forwards, a replay may read backwards twice: to find the
- * first of its `last` events, and then to *probe* for an older one. */
+ * Before it reads forwards, a replay may read backwards twice: to *search* for
+ * the first of its `last` events, and then to *probe* for an older one. */
 #ifndef NODE_REPLAY_REPLAY_H
 #define NODE_REPLAY_REPLAY_H
 
@@ -21,10 +20,21 @@
 struct client;
 struct replay_page;
 
+/* What a replay waits for, and so where it is listed (replay_queue.h). */
+enum replay_awaits {
+    REPLAY_AWAITS_NOTHING,    /* it is new, or is getting a page */
+    REPLAY_AWAITS_TURN,       /* its client's other replays, or its output */
+    REPLAY_AWAITS_PAGE,       /* the page of its group */
+    REPLAY_AWAITS_WALK,       /* events that its shard has yet to walk past */
+    REPLAY_AWAITS_REST,       /* the end of a paced subscription's interval */
+    REPLAY_AWAITS_PERMISSION, /* the end of its subscription's suspension */
+};
+
 struct replay {
-    struct list node;      /* in its client's list, the next to read first */
-    struct list wait_node; /* with those that want the same page, or that wait
-                              for the shard to walk on and are in no other */
+    enum replay_awaits awaits;
+    struct list node;      /* TURN and PAGE: in its client's list */
+    struct list wait_node; /* PAGE: in its group; WALK: in the shard's list */
+    struct heap_node rest; /* REST */
     struct subscription *subscription;
     uint64_t began_ms;
     struct replay_position position;
@@ -39,24 +49,26 @@ struct replay {
     bool resumed;
     bool tells_live;
     bool uncounted; /* it began suspended, so catchup_begun lacks it */
-    bool ahead; /* its client's cursor named events that had yet to arrive */
+    bool ahead;  /* its client's cursor named events that had yet to arrive */
+    bool served; /* it is paced, and has had an event since its last rest */
 
-    /* While its subscription is suspended. */
-    bool parked;            /* it is in no list */
-    uint64_t allowed_place; /* it may still read up to here; 0: nothing */
+    /* It may read up to here although it is suspended; 0: it may not read. */
+    uint64_t allowed_place;
 
     /* The shard's place and its own at the end of its last wait. */
     uint64_t continued_at;
     uint64_t continued_from;
-
-    /* Of a paced subscription (replay_latest.h). */
-    struct heap_node rest; /* while it rests; it is then in no list */
-    bool served;           /* it has had an event since its last rest */
 };
 
 static inline bool replay_is_resting(const struct replay *replay)
 {
-    return replay->rest.slot != HEAP_NO_SLOT;
+    return replay->awaits == REPLAY_AWAITS_REST;
+}
+
+/* Whether it has yet to find its start. It accepts NULL. */
+static inline bool replay_is_searching(const struct replay *replay)
+{
+    return replay != NULL && replay->position.mode == REPLAY_MODE_LAST;
 }
 
 /* The position of a subscription's replay, or NULL if it is live. */

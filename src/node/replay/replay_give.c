@@ -54,7 +54,7 @@ static void go_on(struct replay *replay, const struct replay_page *page)
     const struct shard *shard = replay->subscription->client->shard;
 
     replay_advance(replay, page);
-    list_remove(&replay->node);
+    replay_queue_leave(replay);
     if (page->barred) {
         replay->allowed_place = 0;
     }
@@ -95,19 +95,21 @@ static void give_one(struct replay *replay,
     struct client *client = s->client;
     struct shard *shard = client->shard;
     bool present = page->next.place > page->until_place;
+    enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
     if (s->finished) {
         s->format->finish(s, now, ANSWER_STREAM_FINISHED);
         return;
     }
     if (replay_mode_is_back(page->mode)) {
-        bool found = page->next.mode != REPLAY_MODE_LAST;
+        bool found = page->mode == REPLAY_MODE_LAST &&
+                     page->next.mode != REPLAY_MODE_LAST;
 
         if (found && s->format->live) {
             reader_trace_found(s, page->next.place, &page->at);
         }
-        if (found && s->format->begun != NULL) {
-            s->format->begun(s, &page->at, &page->snapshot);
+        if (found && s->format->found != NULL && !s->format->found(s, page)) {
+            return;
         }
         if (page->older) {
             s->format->older(s, &page->at);
@@ -145,7 +147,8 @@ static void give_one(struct replay *replay,
         live = present = false;
     }
     if (s->format->page_end != NULL &&
-        !s->format->page_end(s, now, &page->at, present)) {
+        !s->format->page_end(s, page, present, &outcome)) {
+        s->format->finish(s, now, outcome);
         return;
     }
     if (live && !rests(replay, page)) {
@@ -158,15 +161,11 @@ static void give_one(struct replay *replay,
 
 static void fail(struct replay_group *group, struct moment now, enum problem p)
 {
-    struct list *node;
+    struct replay *replay;
 
-    while ((node = list_pop_front(&group->members)) != NULL) {
-        struct subscription *s =
-            list_entry(node, struct replay, wait_node)->subscription;
-
-        if (client_subscribes(s->client)) {
-            s->format->end(s, now, p);
-        }
+    while ((replay = replay_queue_member(group)) != NULL) {
+        replay_queue_leave_group(replay);
+        replay->subscription->format->end(replay->subscription, now, p);
     }
 }
 
@@ -189,7 +188,7 @@ static size_t give(struct shard *shard,
             break;
         }
         c = replay->subscription->client;
-        list_remove(&replay->wait_node);
+        replay_queue_leave_group(replay);
         give_one(replay, page, live, now);
         given += larger(page->bytes, GIVEN_BYTES_MIN) +
                  (c->listed ? 0 : RESPONSE_WEIGHT * (page->bytes + c->out.len));
@@ -285,23 +284,23 @@ static bool take_back(struct shard *shard,
     if (back->last > 0 && page->next.place > 0 && !full) {
         return true;
     }
+    page->exhausted = back->last > 0 && !full;
     readable = turn_at(shard, page, back->first_place) &&
-               (back->last == 0 || full || none_older(shard, page));
+               (!page->exhausted || none_older(shard, page));
     replay_position_turn(&page->next);
     return readable;
 }
 
-size_t replay_give(struct shard *shard,
-                   struct moment now,
-                   const struct log_page *read)
+/* The page has begun for the members of its group, and `read` is theirs. */
+static size_t take_and_give(struct shard *shard,
+                            struct moment now,
+                            const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
     const struct replay *r = page->representative;
     bool back = replay_mode_is_back(page->mode);
     size_t bytes = 0;
 
-    check(page->group != NULL);
-    shard_count(shard, replay_pages, 1);
     if (r->ahead &&
         downtime_covers(
             &shard->options, &shard->fanout->vector, r->at, r->snapshot)) {
@@ -312,7 +311,21 @@ size_t replay_give(struct shard *shard,
         bytes = give(shard, page, now);
     }
     delivery_truncate(&shard->fanout->deliveries, page->mark);
-    replay_queue_served(&shard->replays->queue, page->group);
+    return bytes;
+}
+
+size_t replay_give(struct shard *shard,
+                   struct moment now,
+                   const struct log_page *read)
+{
+    struct replay_page *page = &shard->replays->page;
+    struct replay_group *group = page->group;
+    size_t bytes;
+
+    check(group != NULL);
+    shard_count(shard, replay_pages, 1);
+    bytes = take_and_give(shard, now, read);
+    replay_queue_served(&shard->replays->queue, group);
     page->group = NULL;
     return bytes;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A page of the log on its way to the replays that want it: the part that their
- * frames have in common is made once, and each is given as much as every other.
- * Many clients that come back at once cost little more than as many live ones.
+/* A page of the log, rendered for the replays of one group (replay_queue.h).
+ * The part that their frames have in common is made once, so a crowd that
+ * reconnects costs little more than the same crowd live.
  *
- * One page is read at a time, and no further than what may be put in a client's
- * send buffer. */
+ * A shard reads one page at a time, and no more than fits a send buffer. */
 #ifndef NODE_REPLAY_REPLAY_PAGE_H
 #define NODE_REPLAY_REPLAY_PAGE_H
 
@@ -32,8 +31,9 @@ struct replay_page {
     uint64_t bytes_max;
     uint64_t count; /* of events */
     uint64_t count_max;
-    bool older;                    /* the probe has found an older event */
-    uint64_t until_place;          /* the last that the replay reads, for now */
+    bool exhausted;       /* the search has ended with too few events */
+    bool older;           /* the probe has found an older event */
+    uint64_t until_place; /* the last that the replay reads, for now */
     const struct vector *until_at; /* what it has by then */
     bool finished;                 /* its last event ends the members' stream */
     bool gapped;                   /* `gap` comes before its events */

@@ -171,6 +171,45 @@ static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
             : new_group(queue, key, replay->subscription->client->user);
 
     list_push_back(&group->members, &replay->wait_node);
+    replay->awaits = REPLAY_AWAITS_PAGE;
+}
+
+void replay_queue_leave_group(struct replay *replay)
+{
+    list_remove(&replay->wait_node);
+    replay->awaits = REPLAY_AWAITS_TURN;
+}
+
+void replay_queue_regroup(struct replay *replay)
+{
+    if (replay->awaits == REPLAY_AWAITS_PAGE) {
+        replay_queue_leave_group(replay);
+        replay_queue_offer(replay->subscription->client);
+    }
+}
+
+void replay_queue_leave(struct replay *replay)
+{
+    struct shard *shard = replay->subscription->client->shard;
+
+    list_remove(&replay->node);
+    list_remove(&replay->wait_node);
+    heap_remove(&shard->replays->queue.resting, &replay->rest);
+    replay->awaits = REPLAY_AWAITS_NOTHING;
+}
+
+void replay_queue_check(const struct replay *r)
+{
+    const struct subscription *s = r->subscription;
+    bool page = r->awaits == REPLAY_AWAITS_PAGE;
+
+    check(r->awaits != REPLAY_AWAITS_NOTHING);
+    check(list_empty(&r->node) != (page || r->awaits == REPLAY_AWAITS_TURN));
+    check(list_empty(&r->wait_node) !=
+          (page || r->awaits == REPLAY_AWAITS_WALK));
+    check((r->rest.slot != HEAP_NO_SLOT) == replay_is_resting(r));
+    check(!s->suspended || r->allowed_place != 0 || list_empty(&r->node));
+    check(r->awaits != REPLAY_AWAITS_PERMISSION || s->suspended);
 }
 
 void replay_queue_offer(struct client *client)
@@ -181,7 +220,7 @@ void replay_queue_offer(struct client *client)
         return;
     }
     replay = list_entry(client->replays.next, struct replay, node);
-    if (list_empty(&replay->wait_node)) {
+    if (replay->awaits == REPLAY_AWAITS_TURN) {
         join(&client->shard->replays->queue, replay);
     }
 }
@@ -229,6 +268,7 @@ void replay_queue_wait(struct replay *replay)
     struct shard *shard = replay->subscription->client->shard;
     struct replay_queue *queue = &shard->replays->queue;
 
+    replay->awaits = REPLAY_AWAITS_WALK;
     list_push_back(&queue->walkless, &replay->wait_node);
     if (replay->subscription->latest && !queue->polls) {
         queue->polls = true;
@@ -242,7 +282,8 @@ void replay_queue_rest(struct replay *replay)
     const struct subscription *s = replay->subscription;
     struct shard *shard = s->client->shard;
 
-    check(list_empty(&replay->node) && list_empty(&replay->wait_node));
+    check(replay->awaits == REPLAY_AWAITS_NOTHING);
+    replay->awaits = REPLAY_AWAITS_REST;
     replay->served = false;
     heap_insert(&shard->replays->queue.resting,
                 &replay->rest,
@@ -254,16 +295,17 @@ void replay_queue_turn(struct replay *replay)
     struct list *turns = &replay->subscription->client->replays;
     struct list *next = turns;
 
-    replay->parked =
-        replay->subscription->suspended && replay->allowed_place == 0;
-    if (replay->parked) {
+    if (replay->subscription->suspended && replay->allowed_place == 0) {
+        replay->awaits = REPLAY_AWAITS_PERMISSION;
         return;
     }
-    if (replay->position.mode == REPLAY_MODE_LAST && !list_empty(turns)) {
+    replay->awaits = REPLAY_AWAITS_TURN;
+    if (replay_is_searching(replay) && !list_empty(turns)) {
         const struct replay *first =
             list_entry(turns->next, struct replay, node);
 
-        next = list_empty(&first->wait_node) ? turns->next : turns->next->next;
+        next = first->awaits == REPLAY_AWAITS_PAGE ? turns->next->next
+                                                   : turns->next;
     }
     list_push_back(next, &replay->node);
 }
@@ -272,9 +314,8 @@ void replay_queue_allow(struct replay *replay, uint64_t place)
 {
     replay->allowed_place =
         replay->subscription->suspended == SUSPEND_RECHECK ? place : 0;
-    if (replay->parked || !list_empty(&replay->node)) {
-        list_remove(&replay->node);
-        list_remove(&replay->wait_node);
+    if (replay->awaits != REPLAY_AWAITS_WALK && !replay_is_resting(replay)) {
+        replay_queue_leave(replay);
         replay_queue_turn(replay);
         replay_queue_offer(replay->subscription->client);
     }
@@ -348,7 +389,7 @@ struct replay *replay_queue_member(struct replay_group *group)
         if (client_takes_page(replay->subscription->client)) {
             return replay;
         }
-        list_remove(node);
+        replay_queue_leave_group(replay);
     }
     return NULL;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who wants a page of the log. Those that want the same one (the same channels
- * from the same place, behind the same cursor, in the same format) are a group,
- * which is served once for all. Groups are served in turn. Those beyond a
- * user's share wait apart, and together get one turn in each round.
+/* Where replays wait (enum replay_awaits), and which one reads next.
  *
- * Of each client only one replay is in a group, and only while all of its
- * output is out: so nobody is given more than one page that its socket has not
- * taken. */
+ * Replays that want the same page of the log form a *group*, which is served
+ * with one read. They have the same channels, place, cursor and format.
+ * Groups are served
+ * in turn. Those beyond a user's share wait apart, and together get one turn in
+ * each round.
+ *
+ * A client has at most one replay in a group, and only while it has no output.
+ * So the node never holds more than one page for a slow socket. */
 #ifndef NODE_REPLAY_REPLAY_QUEUE_H
 #define NODE_REPLAY_REPLAY_QUEUE_H
 
@@ -46,8 +48,20 @@ struct replay_queue {
 void replay_queue_init(struct replay_queue *queue, uint64_t seed);
 void replay_queue_done(struct replay_queue *queue); /* no replay may be left */
 
-/* It has its turn after its client's other replays; but next while it looks for
- * its beginning, which sends nothing, and which its client waits to be told. */
+/* Take it out of wherever it waits. */
+void replay_queue_leave(struct replay *replay);
+
+/* It awaits its turn again, and joins no group until the next offer. */
+void replay_queue_leave_group(struct replay *replay);
+
+/* Its position has changed, so it may want another page than its group. */
+void replay_queue_regroup(struct replay *replay);
+
+/* Abort unless it is listed as its `awaits` says. */
+void replay_queue_check(const struct replay *replay);
+
+/* It has its turn after its client's other replays. One that searches for its
+ * start comes first, because its client waits for the confirmation. */
 void replay_queue_turn(struct replay *replay);
 
 /* The same, once the shard has walked to where it may begin. */

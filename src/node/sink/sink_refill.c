@@ -63,26 +63,36 @@ static bool gap(struct subscription *s,
 }
 
 static bool page_end(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present)
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome)
+{
+    struct sink_refill *r = s->client->socket;
+
+    (void)ret_outcome;
+    r->caught_up |= present;
+
+    /* Another subscription would get the same page again. */
+    return s->latest &&
+           (page->waits || (page->gapped && page->count == 0 && !present));
+}
+
+static void finish(struct subscription *s,
+                   struct moment now,
+                   enum answer_stream outcome)
 {
     struct sink_refill *r = s->client->socket;
     const struct replay_page *page = &s->client->shard->replays->page;
 
     (void)now;
-    if (s->latest &&
-        (page->waits || (page->gapped && page->count == 0 && !present))) {
-        return true; /* another subscription would get the same page again */
-    }
+    (void)outcome;
     sink_queue_refilled(&r->sender->queue,
                         r->lane,
-                        present || r->caught_up ? NULL : at,
+                        r->caught_up ? NULL : &page->at,
                         page->next.place);
     r->lane = NULL;
     subscriber_drop(s);
     r->sender->answered(r->sender);
-    return false;
 }
 
 static void end(struct subscription *s, struct moment now, enum problem problem)
@@ -102,6 +112,7 @@ static const struct format format = {
     .add = add,
     .gap = gap,
     .page_end = page_end,
+    .finish = finish,
     .end = end,
 };
 

@@ -22,6 +22,7 @@
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/replay/replay_find.h"
+#include "src/node/replay/replay_page.h"
 #include "src/node/replay/replay_queue.h"
 #include "src/node/sink/sink_blame.h"
 #include "src/node/sink/sink_call.h"
@@ -184,13 +185,13 @@ static bool gap(struct subscription *s,
 }
 
 static bool page_end(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present)
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome)
 {
-    (void)now;
     (void)present;
-    enqueue(s->client, NULL, at);
+    (void)ret_outcome;
+    enqueue(s->client, NULL, &page->at);
     sink_work_pump(s->client->socket);
     return true;
 }

@@ -126,39 +126,35 @@ static enum answer_stream outcome_of(const struct subscription *s,
                : ANSWER_STREAM_OPEN;
 }
 
-/* Ends the reader unless its stream is open. False: the reader has ended. */
-static bool go_on(struct subscription *s,
-                  struct moment now,
-                  enum answer_stream outcome)
+static void finish_unless_open(struct subscription *s,
+                               enum answer_stream outcome)
 {
     if (outcome != ANSWER_STREAM_OPEN) {
         s->finished = true;
-        s->format->finish(s, now, outcome);
+        s->format->finish(s, s->client->shard->now, outcome);
     }
-    return outcome == ANSWER_STREAM_OPEN;
 }
 
 bool stream_end_page(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present)
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome)
 {
     const struct fanout *f = s->client->shard->fanout;
-    const struct replays *all = s->client->shard->replays;
-    enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
-    s->gapped |= all->page.gapped;
-    if (all->page.finished) {
-        outcome = ANSWER_STREAM_FINISHED;
+    s->gapped |= page->gapped;
+    if (page->finished) {
+        *ret_outcome = ANSWER_STREAM_FINISHED;
     } else if (s->until_end && present &&
-               scope_covers(s->scope, &f->vector, at)) {
-        outcome = outcome_of(s, f->place, false);
+               scope_covers(s->scope, &f->vector, &page->at)) {
+        *ret_outcome = outcome_of(s, f->place, false);
     }
-    if (outcome != ANSWER_STREAM_OPEN) {
+    s->finished = *ret_outcome != ANSWER_STREAM_OPEN;
+    if (s->finished) {
         /* Its last cursor and `weir explain` go by the replay's position. */
-        replay_advance(s->replay, &all->page);
+        replay_advance(s->replay, page);
     }
-    return go_on(s, now, outcome);
+    return !s->finished;
 }
 
 uint64_t stream_end_due_ms(const struct shard *shard)
@@ -184,11 +180,10 @@ static void check_watch(struct stream_watch *w)
         return;
     }
     if (replay == NULL) {
-        (void)go_on(s, shard->now, outcome_of(s, shard->fanout->place, waited));
+        finish_unless_open(s, outcome_of(s, shard->fanout->place, waited));
     } else if (waited && !replay_mode_is_back(replay->position.mode) &&
                !replay->tells_live) {
-        (void)go_on(
-            s, shard->now, outcome_of(s, replay->position.place - 1, true));
+        finish_unless_open(s, outcome_of(s, replay->position.place - 1, true));
     }
 }
 

@@ -2,8 +2,8 @@
 /* Subscriptions with until=end (doc/reference/streams.md). Such a reader has
  * one channel, and its format's `finish` is called when its stream is over:
  *
- * - It gets an event that has the mark, live or at the end of a page.
- * - It has caught up, and the channel's last event has the mark.
+ * - It gets the last event of the stream, live or at the end of a page.
+ * - It has caught up, and the channel's newest event ends a stream.
  * - This node stored the channel's last event more than the namespace's
  *   `abandon_after` ago.
  *
@@ -12,9 +12,9 @@
 #ifndef NODE_STREAM_STREAM_END_H
 #define NODE_STREAM_STREAM_END_H
 
-#include "base/event/vector.h"
-#include "base/moment.h"
+#include "proto/appsync/answer.h"
 
+struct replay_page;
 struct shard;
 struct subscription;
 
@@ -24,9 +24,9 @@ void stream_end_begin(struct subscription *s);
 
 /* For a format's `page_end` and `dropped`. Both accept any subscription. */
 bool stream_end_page(struct subscription *s,
-                     struct moment now,
-                     const struct vector *at,
-                     bool present);
+                     const struct replay_page *page,
+                     bool present,
+                     enum answer_stream *ret_outcome);
 void stream_end_drop(struct subscription *s);
 
 uint64_t stream_end_due_ms(const struct shard *shard);

@@ -93,7 +93,7 @@ void ws_end_subscription(struct subscription *s,
 static bool is_plain_subscribe(const struct client_msg *msg)
 {
     return msg->type == CLIENT_MSG_SUBSCRIBE && !msg->cursors &&
-           !msg->stream.live && msg->replay.kind == REPLAY_NONE;
+           !msg->options.live && msg->replay.kind == REPLAY_NONE;
 }
 
 bool ws_end_is_amplify_subscribe(const struct client_msg *msg)

@@ -5,14 +5,13 @@
 
 #include "base/check.h"
 #include "proto/appsync/answer.h"
-#include "src/node/access/access.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
+#include "src/node/reader/reader.h"
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/resume/resume.h"
@@ -41,9 +40,9 @@ void ws_format_add_options(const struct subscription *s, struct buffer *text)
     }
 }
 
-void ws_format_subscribed(struct subscription *s,
-                          const struct vector *at,
-                          const struct vector *snapshot)
+static void begun(struct subscription *s,
+                  const struct vector *at,
+                  const struct vector *snapshot)
 {
     struct client *c = s->client;
     struct buffer *text = ws_output_begin(c);
@@ -162,17 +161,14 @@ static void dropped(struct subscription *s)
     delivery_pause_drop(s);
     confirm_drop(s);
     resume_session_drop(s);
-    access_drop(s);
-    stream_end_drop(s);
-    presence_leave(s);
-    connection_event_subscription(s, "unsubscribed");
-    connection_record_dropped(s);
+    reader_close(s);
 }
 
 const struct format ws_format_plain = {
     .print = print_plain,
     .framed = true,
     .live = true,
+    .begun = begun,
     .caught_up = caught_up,
     .gap = gap_plain,
     .end = end,
@@ -181,8 +177,8 @@ const struct format ws_format_plain = {
 };
 
 #define WITH_CURSORS                                                           \
-    .framed = true, .live = true, .cursors = true,                             \
-    .begun = ws_format_subscribed, .caught_up = caught_up, .finish = finish,   \
+    .framed = true, .live = true, .cursors = true, .begun = begun,             \
+    .found = reader_found, .caught_up = caught_up, .finish = finish,           \
     .gap = gap, .page_end = stream_end_page, .end = end, .presence = presence, \
     .progress = progress, .dropped = dropped
 

@@ -16,11 +16,6 @@ extern const struct format ws_format_plain;
 extern const struct format ws_format_cursors;
 extern const struct format ws_format_batches;
 
-/* Say "subscribe_success"; to one with cursors, that it begins at `at`. */
-void ws_format_subscribed(struct subscription *s,
-                          const struct vector *at,
-                          const struct vector *snapshot);
-
 /* Confirm its filter and interval in the subscribe_success that `text` ends
  * with. A client that has asked for neither gets AWS's response. */
 void ws_format_add_options(const struct subscription *s, struct buffer *text);

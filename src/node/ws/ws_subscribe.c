@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whatever can refuse a subscription comes before it is made. */
+/* A subscribe opens a reader, or renews the subscription that has its id. */
 #include "src/node/ws/ws_subscribe.h"
 
 #include "base/cleanup.h"
@@ -19,22 +19,15 @@
 #include "src/node/config/namespace.h"
 #include "src/node/delivery/confirm.h"
 #include "src/node/delivery/delivery.h"
-#include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/format.h"
 #include "src/node/delivery/subscription.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/mode/mode.h"
 #include "src/node/mode/mode_lambda.h"
-#include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
-#include "src/node/replay/replay.h"
-#include "src/node/replay/replay_find.h"
-#include "src/node/resume/resume.h"
+#include "src/node/reader/reader.h"
 #include "src/node/resume/resume_denial.h"
 #include "src/node/resume/resume_session.h"
-#include "src/node/scope/scope.h"
-#include "src/node/stream/stream_end.h"
-#include "src/node/stream/stream_start.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
@@ -89,75 +82,31 @@ static const struct format *format_of(const struct client_msg *msg)
     if (!msg->cursors && msg->replay.kind == REPLAY_NONE) {
         return &ws_format_plain;
     }
-    return msg->stream.batch ? &ws_format_batches : &ws_format_cursors;
+    return msg->options.batch ? &ws_format_batches : &ws_format_cursors;
 }
 
-/* Make it, say that it is there, and give it its first events. */
-static enum problem begin(struct client *c,
-                          const struct authorization *auth,
-                          const struct client_msg *msg,
-                          const struct channel_name *pattern)
+static const struct lease_further *accept(const struct reader_request *r,
+                                          struct subscription *s)
 {
-    struct shard *shard = c->shard;
-    bool plain = !msg->cursors && msg->replay.kind == REPLAY_NONE;
-    struct replay_request own;
-    const struct replay_request *request =
-        first_events(auth, msg, pattern, &own);
-    struct replay_start start;
-    struct presence *presence = NULL;
-    struct subscription *s;
-    struct resume_claim claim;
-    bool replays;
-    enum problem problem =
-        stream_start_find(shard, pattern, 1, request, &msg->stream, &start);
-
-    /* What was noted for this client is older than the subscription. */
-    delivery_render(c);
-    if (problem == PROBLEM_NONE) {
-        problem = presence_enter(
-            c, auth->grant, pattern, 1, msg->presence, &presence);
-    }
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    s = subscriber_add(
-        c,
-        auth->grant,
-        (struct subscriber_params){.format = format_of(msg),
-                                   .id = msg->id,
-                                   .patterns = pattern,
-                                   .pattern_count = 1,
-                                   .after_place = start.position.place - 1,
-                                   .ended = start.ended,
-                                   .options = &msg->stream});
     s->more_rights =
-        authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
-    s->observes = msg->stream.observes;
-    s->filter_ignored = msg->stream.filter_ignored;
-    s->progress = msg->stream.progress && !plain;
-    if (msg->stream.shallow && s->latest && pattern->wildcard && !plain) {
-        subscription_make_shallow(s);
-    }
-    access_admit(s, &auth->grant, msg, NULL);
-    ws_renew_own(c, auth->grant, msg);
-    presence_attach(s, presence);
-    connection_event_subscription(s, "subscribed");
-    if (start.position.mode != REPLAY_MODE_LAST) {
-        ws_format_subscribed(s, &start.at, &start.snapshot);
-    }
-    start.tells_live = msg->stream.live;
-    if (msg->stream.until_end) {
-        stream_end_begin(s);
-    }
-    replays = request->kind != REPLAY_NONE || start.tells_live ||
-              s->until_end || s->latest;
-    if (plain && resume_claim_init(&claim, c, auth, msg, pattern)) {
-        claim.replays = replays;
-        resume_begin(s, &claim, &start);
-    } else if (replays) {
-        replay_begin(s, &start);
-    }
-    return PROBLEM_NONE;
+        authorize_more(&r->msg->replay, r->msg->presence) & CHANNEL_RIGHTS;
+    ws_renew_own(r->client, r->grants[0], r->msg);
+    return NULL;
+}
+
+static enum problem begin(struct reader_request *r,
+                          const struct authorization *auth)
+{
+    struct replay_request own;
+    struct replay_start start;
+    enum problem problem;
+
+    r->begin = first_events(auth, r->msg, r->patterns, &own);
+    r->resumes = r->format->cursors ? NULL : auth;
+    problem = reader_find(r, &start);
+    problem = problem != PROBLEM_NONE ? problem : reader_open(r, &start);
+    r->begin = NULL;
+    return problem;
 }
 
 static bool is_for(const struct subscription *s, struct bytes channel)
@@ -173,17 +122,12 @@ static bool is_for(const struct subscription *s, struct bytes channel)
 /* A repeated subscribe may leave out the filter and the interval, but cannot
  * change them. */
 static bool has_options(const struct subscription *s,
-                        const struct stream_options *o)
+                        const struct reader_request *r)
 {
-    struct problem_words unused;
-    AUTO_FREE struct filter *filter =
-        o->filter.len > 0
-            ? filter_new(o->filter, s->client->shard->options.seed, &unused)
-            : NULL;
-
-    return (!o->paced || o->interval_ms == subscription_asked_ms(s)) &&
-           (filter == NULL ||
-            bytes_equal(filter_words(filter),
+    return (!r->options->has_interval ||
+            r->options->interval_ms == subscription_asked_ms(s)) &&
+           (r->filter == NULL ||
+            bytes_equal(filter_words(r->filter),
                         filter_words(subscription_filter(s))));
 }
 
@@ -232,32 +176,14 @@ static enum problem renew(struct subscription *s,
 
 /* What can refuse an authorized subscribe before onSubscribe is asked; `s` has
  * its id already, or is NULL. */
-static enum problem admit(struct client *c,
-                          const struct grant *grant,
-                          const struct client_msg *msg,
-                          const struct channel_name *pattern,
+static enum problem admit(const struct reader_request *r,
                           const struct subscription *s)
 {
-    CLEANUP(referral_done) struct referral referral = {0};
+    struct client *c = r->client;
+    const struct grant *grant = r->grants[0];
+    const struct client_msg *msg = r->msg;
 
-    if (msg->stream.until_end && pattern->wildcard) {
-        return PROBLEM_UNTIL_WILDCARD;
-    }
-    if (referral_find(&referral, c, pattern, 1)) {
-        ws_output_error(
-            c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &referral.words);
-        return PROBLEM_WRONG_CELL;
-    }
-    if (!stream_start_check(
-            c->shard, pattern, 1, &msg->stream, &referral.words)) {
-        ws_output_error(c,
-                        "subscribe_error",
-                        msg->id,
-                        PROBLEM_READER_MALFORMED,
-                        &referral.words);
-        return PROBLEM_READER_MALFORMED;
-    }
-    if (s != NULL && !has_options(s, &msg->stream)) {
+    if (s != NULL && !has_options(s, r)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     if (s == NULL &&
@@ -317,6 +243,19 @@ static void note_unauthorized(struct client *c,
     }
 }
 
+/* Responds if it does, because only the check has the words for the error. */
+static bool refuses(struct reader_request *r)
+{
+    CLEANUP(referral_done) struct referral referral = {0};
+    enum problem problem = reader_check(r, RIGHT_SUBSCRIBE, &referral);
+
+    if (problem != PROBLEM_NONE) {
+        ws_output_error(
+            r->client, "subscribe_error", r->id, problem, &referral.words);
+    }
+    return problem != PROBLEM_NONE;
+}
+
 enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
 {
     struct subscription *s = find_subscription(c, msg->id);
@@ -324,12 +263,23 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     struct channel_name pattern;
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
+    CLEANUP(reader_request_done)
+    struct reader_request request = {.client = c,
+                                     .format = format_of(msg),
+                                     .id = msg->id,
+                                     .patterns = &pattern,
+                                     .grants = &auth.grant,
+                                     .pattern_count = 1,
+                                     .options = &msg->options,
+                                     .presence = msg->presence,
+                                     .msg = msg,
+                                     .accept = accept};
     enum problem problem = client_channel(c, msg->channel, true, &pattern);
     bool valid = problem == PROBLEM_NONE;
 
     auth.grant = NULL;
     c->extended |= msg->cursors || msg->replay.kind != REPLAY_NONE ||
-                   msg->presence.len > 0 || msg->stream.live;
+                   msg->presence.len > 0 || msg->options.live;
     if (s != NULL && !is_for(s, msg->channel)) {
         problem = PROBLEM_SUBSCRIPTION_EXISTS;
     } else if (valid) {
@@ -343,15 +293,18 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         if (problem != PROBLEM_NONE) {
             return problem; /* which has recorded it */
         }
-        problem = admit(c, auth.grant, msg, &pattern, s);
+        if (refuses(&request)) {
+            return PROBLEM_NONE;
+        }
+        problem = admit(&request, s);
     }
     if (problem == PROBLEM_NONE) {
         problem = ask_handler(c, &auth, msg, &pattern, s);
         if (problem != PROBLEM_NONE) {
             return problem; /* likewise */
         }
-        problem = s != NULL ? renew(s, auth.grant, msg)
-                            : begin(c, &auth, msg, &pattern);
+        problem =
+            s != NULL ? renew(s, auth.grant, msg) : begin(&request, &auth);
     }
     if (problem != PROBLEM_NONE) {
         (void)client_record_refusal(
@@ -362,10 +315,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
                                      .sent_channel = msg->channel,
                                      .grant = auth.grant});
     }
-    /* admit() has responded to these two, with its own words. */
-    return problem == PROBLEM_WRONG_CELL || problem == PROBLEM_READER_MALFORMED
-               ? PROBLEM_NONE
-               : problem;
+    return problem;
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)
@@ -388,10 +338,7 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
                         &words);
         return;
     }
-    if (s->replay != NULL && s->replay->position.mode == REPLAY_MODE_LAST) {
-        /* Its beginning is still looked for: it is here, with no event. */
-        s->format->begun(s, &c->shard->fanout->vector, &cursor_no_snapshot);
-    }
+    reader_cancel(s);
     resume_session_cancel(s);
     subscriber_drop(s);
     answer_success(ws_output_begin(c), "unsubscribe_success", msg->id);
