@@ -48,7 +48,7 @@ static struct topic *topic_get(struct map *map, struct bytes name)
     }
     struct topic *topic = alloc_zero(sizeof(*topic) + name.len);
     topic->links = &topic->only;
-    topic->capacity = 1;
+    topic->capacity_bits = 1;
     memcpy(topic->name, name.data, name.len);
     map_insert(map, &topic->node, bytes_of(topic->name, name.len));
     return topic;
@@ -82,22 +82,27 @@ static void move(struct topic_link *link, bool live)
 }
 
 /* An odd number of pointers fills a chunk of malloc. */
+static size_t capacity_of(const struct topic *topic)
+{
+    return ((size_t)1 << topic->capacity_bits) - 1;
+}
+
 static void grow(struct topic *topic)
 {
-    topic->capacity = 2 * topic->capacity + 1;
+    topic->capacity_bits++;
     if (topic->links == &topic->only) {
-        topic->links = alloc_raw(topic->capacity * sizeof(topic->links[0]));
+        topic->links = alloc_raw(capacity_of(topic) * sizeof(topic->links[0]));
         topic->links[0] = topic->only;
         topic->filter_name = 0;
     } else {
-        topic->links = alloc_resize(topic->links,
-                                    topic->capacity * sizeof(topic->links[0]));
+        topic->links = alloc_resize(
+            topic->links, capacity_of(topic) * sizeof(topic->links[0]));
     }
 }
 
 static void topic_add(struct topic *topic, struct topic_link *link)
 {
-    if (topic->count == topic->capacity) {
+    if (topic->count == capacity_of(topic)) {
         grow(topic);
     }
     link->topic = topic;

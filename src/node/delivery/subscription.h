@@ -26,7 +26,8 @@ struct topic {
     struct map_node node;
     uint32_t count;
     uint32_t live_count;
-    uint32_t capacity;
+    uint32_t capacity_bits : 5;
+    uint32_t visited : 27;     /* counts the visits of progress_follow() */
     uint16_t metrics_slot;     /* see namespace_metrics.h */
     bool latest : 1;           /* it has had a subscription with `latest` */
     bool shallow : 1;          /* and one with a `shallow` link */

@@ -10,6 +10,7 @@
 #include "src/node/delivery/eligibility.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/format.h"
+#include "src/node/fanout/progress.h"
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_state.h"
 
@@ -508,6 +509,11 @@ void fanout_walk(struct shard *shard, const struct event *event)
             : subscription_topics(&f->subscriptions, event->channel, topics);
     walk_topics(shard, topics, count, state, &walked);
     f->place = event->place;
+    while (count-- > 0) {
+        if (topics[count]->filtered) {
+            progress_follow(shard, topics[count], event);
+        }
+    }
 }
 
 bool fanout_pass(struct fanout *fanout,

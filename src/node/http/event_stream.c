@@ -281,7 +281,7 @@ static void keep_alive(struct client *client, struct moment now)
         progress_send(client);
         answer_stream_alive(delivery_output(client));
     }
-    shard_keepalive(client, now, KEEPALIVE_MS);
+    shard_keepalive(client, now, progress_keepalive_ms(client, KEEPALIVE_MS));
 }
 
 static void leave(struct client *client, struct moment now)
@@ -370,7 +370,7 @@ static const struct lease_further *accept(const struct reader_request *reader,
     c->protocol = &protocol;
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
-    shard_keepalive(c, now, KEEPALIVE_MS);
+    shard_keepalive(c, now, progress_keepalive_ms(c, KEEPALIVE_MS));
     c->failover = request->failover;
     if (c->shard->isolated) {
         isolation(c);

@@ -159,7 +159,8 @@ static struct subscription *subscribe(struct reader_request *r,
 
     s->observes = o->observes;
     s->filter_ignored = o->filter_ignored;
-    s->progress = o->progress && format->progress != NULL;
+    s->progress =
+        (o->progress || r->filter != NULL) && format->progress != NULL;
     if (r->filter != NULL) {
         subscription_set_filter(s, r->filter);
         r->filter = NULL;

@@ -39,7 +39,7 @@ void ws_keepalive_send(struct client *c, struct moment now)
 {
     send_ka(c);
     if (!c->resting) {
-        shard_keepalive(c, now, interval_ms(c));
+        shard_keepalive(c, now, progress_keepalive_ms(c, interval_ms(c)));
     }
 }
 
@@ -52,9 +52,9 @@ void ws_keepalive_delayed(struct client *c, struct bytes id)
     }
 }
 
-void ws_keepalive_hasten(struct client *c, struct moment now)
+void ws_keepalive_hasten(struct client *c, struct moment now, uint64_t ms_max)
 {
-    uint64_t ms = interval_ms(c);
+    uint64_t ms = smaller(interval_ms(c), ms_max);
 
     if (c->state == CLIENT_WS_OPEN && !c->resting &&
         c->timer.due > now.mono_ms + ms) {
@@ -72,7 +72,8 @@ void ws_keepalive_timer(struct client *client, struct moment now)
         ws_keepalive_send(client, now);
         return;
     }
-    shard_keepalive(client, now, interval_ms(client));
+    shard_keepalive(
+        client, now, progress_keepalive_ms(client, interval_ms(client)));
     if (client->resting) {
         pending_wake(client);
     }

@@ -22,8 +22,9 @@ void ws_keepalive_send(struct client *c, struct moment now);
  * notice take the place of keep-alives. */
 void ws_keepalive_delayed(struct client *c, struct bytes id);
 
-/* After a read: bring the next one forward if the connection is now busy. */
-void ws_keepalive_hasten(struct client *c, struct moment now);
+/* Bring the next one forward if the connection is now busy, or if it is more
+ * than `ms_max` away. */
+void ws_keepalive_hasten(struct client *c, struct moment now, uint64_t ms_max);
 
 /* The protocol's `timer` and `isolation`. */
 void ws_keepalive_timer(struct client *client, struct moment now);

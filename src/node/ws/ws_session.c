@@ -402,7 +402,7 @@ static size_t read_stream(struct client *client,
     if (client->state == CLIENT_WS_OPEN) {
         wait_for_rest(client, now);
         if (client->windowed) {
-            ws_keepalive_hasten(client, now);
+            ws_keepalive_hasten(client, now, UINT64_MAX);
         }
     }
     return used;

@@ -21,6 +21,7 @@
 #include "src/node/delivery/delivery.h"
 #include "src/node/delivery/format.h"
 #include "src/node/delivery/subscription.h"
+#include "src/node/fanout/progress.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/mode/mode.h"
 #include "src/node/mode/mode_lambda.h"
@@ -30,6 +31,7 @@
 #include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
+#include "src/node/ws/ws_keepalive.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
 
@@ -91,6 +93,8 @@ static const struct lease_further *accept(const struct reader_request *r,
     s->more_rights =
         authorize_more(&r->msg->replay, r->msg->presence) & CHANNEL_RIGHTS;
     ws_renew_own(r->client, r->grants[0], r->msg);
+    ws_keepalive_hasten(
+        r->client, r->client->shard->now, progress_interval_ms(s));
     return NULL;
 }
 
