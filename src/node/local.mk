@@ -234,6 +234,8 @@ libnode_a_SOURCES = \
 	%D%/replay/replay_position.h \
 	%D%/replay/replay_queue.c \
 	%D%/replay/replay_queue.h \
+	%D%/replay/replay_share.c \
+	%D%/replay/replay_share.h \
 	%D%/replay/replay_state.h \
 	%D%/replay/replay_wake.c \
 	%D%/replay/replay_wake.h \

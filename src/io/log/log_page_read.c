@@ -31,7 +31,7 @@
 
 /* A page ends once a filter has hidden so much. Parsing costs far more than
  * reading, and the shard's other clients wait meanwhile. */
-#define FILTERED_BYTES_MAX ((size_t)64 << 10)
+#define HIDDEN_BYTES_MAX ((size_t)64 << 10)
 
 /* A page looks at the clock once in so many events. Each of them may have had
  * to wait for the disk. */
@@ -236,7 +236,7 @@ static bool take_filtered(struct log_page_reading *r,
     }
     r->others = 0;
     r->page->filtered_bytes += LOG_PAGE_FILTERED_OVERHEAD + record->content.len;
-    r->full = r->page->filtered_bytes > FILTERED_BYTES_MAX;
+    r->full = r->page->filtered_bytes > HIDDEN_BYTES_MAX;
     return !r->full;
 }
 

@@ -382,25 +382,25 @@
     METRICS_API_MAP(X)
 
 /* X(name, kind, help): those of each namespace (namespace_metrics.h). */
-#define METRICS_NAMESPACE_COUNTERS_MAP(X)                               \
-    X(namespace_events, "counter", "Events accepted per namespace")     \
-    X(namespace_event_bytes,                                            \
-      "counter",                                                        \
-      "Bytes of event data accepted per namespace")                     \
-    X(namespace_publishes_refused,                                      \
-      "counter",                                                        \
-      "Publish requests that failed with an error per namespace")       \
-    X(namespace_deliveries,                                             \
-      "counter",                                                        \
-      "Live events sent to subscribers per namespace, without replays") \
-    X(namespace_handler_events_dropped,                                 \
-      "counter",                                                        \
-      "Events dropped by a namespace's handler")                        \
-    X(namespace_handler_events_failed,                                  \
-      "counter",                                                        \
-      "Events rejected by a namespace's handler")                       \
-    X(namespace_handler_failures,                                       \
-      "counter",                                                        \
+#define METRICS_NAMESPACE_COUNTERS_MAP(X)                           \
+    X(namespace_events, "counter", "Events accepted per namespace") \
+    X(namespace_event_bytes,                                        \
+      "counter",                                                    \
+      "Bytes of event data accepted per namespace")                 \
+    X(namespace_publishes_refused,                                  \
+      "counter",                                                    \
+      "Publish requests that failed with an error per namespace")   \
+    X(namespace_deliveries,                                         \
+      "counter",                                                    \
+      "Live and paced events sent per namespace, without replays")  \
+    X(namespace_handler_events_dropped,                             \
+      "counter",                                                    \
+      "Events dropped by a namespace's handler")                    \
+    X(namespace_handler_events_failed,                              \
+      "counter",                                                    \
+      "Events rejected by a namespace's handler")                   \
+    X(namespace_handler_failures,                                   \
+      "counter",                                                    \
       "Handler invocations without a usable response per namespace")
 
 #define METRICS_NAMESPACE_MAP(X)                                            \

@@ -389,6 +389,34 @@ uint32_t subscription_sort_out(const struct subscription_table *t,
     }
 }
 
+static bool topic_matches(const struct topic *t, struct bytes channel)
+{
+    return is_wildcard(t) ? bytes_starts_with(channel, t->node.key)
+                          : bytes_equal(channel, t->node.key);
+}
+
+size_t subscription_link_of(const struct subscription *s, struct bytes channel)
+{
+    size_t i = s->link_count - 1U;
+
+    while (i > 0 && !topic_matches(s->links[i].topic, channel)) {
+        i--;
+    }
+    return i;
+}
+
+struct subscription *subscription_copy_unlimited(const struct subscription *s)
+{
+    size_t bytes = sizeof(*s) + s->link_count * sizeof(s->links[0]);
+    struct subscription *copy = memcpy(alloc_raw(bytes), s, bytes);
+
+    copy->restricted = false;
+    for (size_t i = 0; i < s->link_count; i++) {
+        copy->links[i].limits = (struct eligibility_limits){0};
+    }
+    return copy;
+}
+
 enum eligibility_hidden subscription_hides(const struct subscription *s,
                                            struct eligibility_event event)
 {
@@ -398,8 +426,7 @@ enum eligibility_hidden subscription_hides(const struct subscription *s,
          i++) {
         const struct topic *t = s->links[i].topic;
 
-        if (is_wildcard(t) ? bytes_starts_with(event.channel, t->node.key)
-                           : bytes_equal(event.channel, t->node.key)) {
+        if (topic_matches(t, event.channel)) {
             reason =
                 eligibility_hides(s->links[i].limits, t->node.key.len, event);
         }

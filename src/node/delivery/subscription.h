@@ -207,6 +207,13 @@ uint32_t subscription_sort_out(const struct subscription_table *t,
 enum eligibility_hidden subscription_hides(const struct subscription *s,
                                            struct eligibility_event event);
 
+/* The index of a pattern that matches the channel, or else 0. */
+size_t subscription_link_of(const struct subscription *s, struct bytes channel);
+
+/* A copy for free(), without filter and notBefore. It is in no topic and has no
+ * id, so it only serves to read the log. */
+struct subscription *subscription_copy_unlimited(const struct subscription *s);
+
 /* Whether it gets new events of that channel. */
 bool subscription_matches(const struct subscription *s, struct bytes channel);
 

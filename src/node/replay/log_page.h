@@ -19,7 +19,7 @@
 struct erasure_table;
 struct subscription;
 
-/* A search for events that match a filter ends after so many filtered_bytes. An
+/* A page of history ends after so many filtered_bytes, unless it has `last`. An
  * event counts as its content and LOG_PAGE_FILTERED_OVERHEAD. */
 #define LOG_PAGE_FILTERED_BYTES_MAX ((size_t)16 << 20)
 #define LOG_PAGE_FILTERED_OVERHEAD 256

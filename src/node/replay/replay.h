@@ -50,6 +50,7 @@ struct replay {
     bool tells_live;
     bool uncounted; /* it began suspended, so catchup_begun lacks it */
     bool ahead;  /* its client's cursor named events that had yet to arrive */
+    bool alone;  /* its next page is not shared (replay_share.h) */
     bool served; /* it is paced, and has had an event since its last rest */
 
     /* It may read up to here although it is suspended; 0: it may not read. */

@@ -5,12 +5,14 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/format.h"
 #include "src/node/delivery/reader_trace.h"
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/replay/replay_gap.h"
+#include "src/node/replay/replay_share.h"
 #include "src/node/replay/replay_state.h"
 #include "src/node/scope/downtime.h"
 
@@ -85,6 +87,22 @@ static bool tell_live(struct replay *replay, const struct replay_page *page)
     return walked;
 }
 
+/* A paced reader gets its live updates in pages. */
+static void count_paced(const struct replay *replay,
+                        const struct replay_page *page)
+{
+    const struct subscription *s = replay->subscription;
+    bool live = subscription_interval_ms(s) > 0 &&
+                replay->position.place > replay->stored_place;
+
+    for (size_t i = 0; live && i < s->link_count; i++) {
+        namespace_metrics_add(&s->client->shard->options,
+                              s->links[i].topic->metrics_slot,
+                              namespace_deliveries,
+                              page->link_counts[i]);
+    }
+}
+
 /* `live`: with the page, it meets the present. */
 static void give_one(struct replay *replay,
                      const struct replay_page *page,
@@ -131,7 +149,11 @@ static void give_one(struct replay *replay,
         reader_trace_pass(s, &page->passes);
     }
     delivery_page_give(s, page->mark, page->bytes);
+    replay->alone = page->gapped || page->passes.count > 0 ||
+                    page->bytes > page->bytes_max / 2 ||
+                    (page->share != NULL && page->share->cut);
     if (s->latest) {
+        count_paced(replay, page);
         replay->position.latest = page->next.latest;
         replay->served |= page->count > 0;
         s->incomplete = page->next.latest.incomplete != 0;
@@ -192,7 +214,7 @@ static size_t give(struct shard *shard,
         give_one(replay, page, live, now);
         given += larger(page->bytes, GIVEN_BYTES_MIN) +
                  (c->listed ? 0 : RESPONSE_WEIGHT * (page->bytes + c->out.len));
-    } while (given < REPLAY_GIVE_BYTES_MAX);
+    } while (given < REPLAY_GIVE_BYTES_MAX && !page->group->shared);
     return given;
 }
 
@@ -276,7 +298,7 @@ static bool take_back(struct shard *shard,
     back->bytes -= smaller(read->bytes, back->bytes);
     back->filtered += read->filtered_bytes;
     if (back->filtered > LOG_PAGE_FILTERED_BYTES_MAX && back->last > 0 &&
-        !full) {
+        page->representative->before != NULL && !full) {
         /* History's `previous` then lets the client continue the search. */
         back->first_place = read->covered_place;
         full = true;
@@ -314,6 +336,73 @@ static size_t take_and_give(struct shard *shard,
     return bytes;
 }
 
+/* Returns whether the member keeps its turn in the shared group. */
+static bool give_share(struct shard *shard,
+                       struct moment now,
+                       struct replay *replay)
+{
+    struct replay_page *page = &shard->replays->page;
+    struct replay_share *share = page->share;
+    struct replay_group only = {0};
+
+    replay->alone = replay_share_ends(share, replay);
+    if (!replay_share_serves(share, replay) ||
+        !client_takes_page(replay->subscription->client)) {
+        if (!replay->alone) {
+            return true;
+        }
+        replay_queue_regroup(replay);
+    } else if (replay_share_select(share, replay)) {
+        list_init(&only.members);
+        list_push_back(&only.members, &replay->wait_node);
+        replay_page_begin(shard, page, &only);
+        share->cost += take_and_give(shard, now, &share->own);
+        page->group = NULL;
+        return list_pop_front(&only.members) != NULL;
+    } else {
+        page->next = replay->position;
+        page->next.place = share->end + 1;
+        vector_copy(&page->at, replay->at);
+        vector_merge(&page->at, &share->passed);
+        replay_narrow(replay, &page->at);
+        go_on(replay, page);
+        replay_queue_offer(replay->subscription->client);
+    }
+    return false;
+}
+
+/* The members that it serves join the group again, behind the others. */
+static size_t give_shared(struct shard *shard,
+                          struct moment now,
+                          const struct log_page *read)
+{
+    struct replay_page *page = &shard->replays->page;
+    struct list *members = &page->group->members;
+    struct list untried;
+    struct list others;
+    struct list *node;
+    size_t cost;
+
+    replay_share_take(shard, read);
+    list_init(&untried);
+    list_init(&others);
+    list_splice_back(&untried, members);
+    while (page->share->cost < REPLAY_GIVE_BYTES_MAX &&
+           (node = list_pop_front(&untried)) != NULL) {
+        if (give_share(
+                shard, now, list_entry(node, struct replay, wait_node))) {
+            list_push_back(&others, node);
+        }
+    }
+    list_splice_back(&others, &untried);
+    list_splice_back(&others, members);
+    list_splice_back(members, &others);
+    cost = page->share->cost;
+    replay_share_free(page->share);
+    page->share = NULL;
+    return cost;
+}
+
 size_t replay_give(struct shard *shard,
                    struct moment now,
                    const struct log_page *read)
@@ -324,7 +413,8 @@ size_t replay_give(struct shard *shard,
 
     check(group != NULL);
     shard_count(shard, replay_pages, 1);
-    bytes = take_and_give(shard, now, read);
+    bytes = page->share != NULL ? give_shared(shard, now, read)
+                                : take_and_give(shard, now, read);
     replay_queue_served(&shard->replays->queue, group);
     page->group = NULL;
     return bytes;

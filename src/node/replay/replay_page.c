@@ -13,6 +13,7 @@
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/replay/replay_gap.h"
 #include "src/node/replay/replay_latest.h"
+#include "src/node/replay/replay_share.h"
 #include "src/node/replay/replay_state.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
@@ -47,9 +48,9 @@ static void begin_back(const struct shard *shard, struct replay_page *page)
     }
 }
 
-static void begin(struct shard *shard,
-                  struct replay_page *page,
-                  struct replay_group *group)
+void replay_page_begin(struct shard *shard,
+                       struct replay_page *page,
+                       struct replay_group *group)
 {
     const struct replay *representative = replay_queue_member(group);
     const struct subscription *s = representative->subscription;
@@ -79,6 +80,7 @@ static void begin(struct shard *shard,
         replay_gap_check(shard, page);
     }
     if (page->mode == REPLAY_MODE_VALUES) {
+        memset(page->link_counts, 0, sizeof(page->link_counts));
         replay_latest_begin(shard, page);
     } else if (page->mode == REPLAY_MODE_FORWARD) {
         replay_gap_begin(shard, page);
@@ -146,7 +148,10 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
     if (group == NULL) {
         return false;
     }
-    begin(shard, page, group);
+    if (group->shared) {
+        replay_share_choose(group);
+    }
+    replay_page_begin(shard, page, group);
     representative = page->representative;
     overhead = delivery_page_overhead(representative->subscription,
                                       page->at.count + page->snapshot.count);
@@ -165,6 +170,8 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
     ret->cursors = ret->subscription->format->cursors;
     if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);
+    } else if (group->shared && group->members.next != group->members.prev) {
+        page->share = replay_share_new(representative, ret);
     }
     return true;
 }
@@ -329,6 +336,9 @@ static void add_event(struct shard *shard,
                                .key_digest = record->key_digest,
                                .end = record->end});
     page->count++;
+    if (s->latest) {
+        page->link_counts[subscription_link_of(s, record->channel)]++;
+    }
 }
 
 static bool is_full(const struct replay_page *page)

@@ -21,6 +21,7 @@ struct replay_page {
     struct replay_group *group; /* NULL: none */
     const struct replay
         *representative;         /* like every other member of the group */
+    struct replay_share *share;  /* NULL: it is read for `representative` */
     enum replay_mode mode;       /* in which it is read */
     struct replay_position next; /* where the page after it begins */
     struct vector begin;       /* their cursor behind what had gone, widened */
@@ -48,6 +49,7 @@ struct replay_page {
     bool nulls_left;         /* replay_ended.h has more for the next page */
     uint64_t oldest_ms;  /* the lowest time of its values; 0 if it has damage */
     struct vector known; /* they need no removal that this covers */
+    uint32_t link_counts[SUBSCRIPTION_PATTERNS_MAX]; /* `count`, by pattern */
 
     /* The vector of the snapshot that its members are within once they have had
      * the page. It is empty if there is none, and so in every other replay. */
@@ -61,6 +63,11 @@ struct replay_page {
  * one page from then until replay_give(), and what `ret` points to is valid as
  * long. */
 bool replay_page_next(struct shard *shard, struct log_page_request *ret);
+
+/* Begin the page for the group's first member, without a request. */
+void replay_page_begin(struct shard *shard,
+                       struct replay_page *page,
+                       struct replay_group *group);
 
 /* Make it of what was read forwards. False: some of that has left the log
  * meanwhile, and it is to be read again. */

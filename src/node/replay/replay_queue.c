@@ -113,6 +113,32 @@ void replay_queue_room(const struct replay *replay,
     }
 }
 
+/* Whether it can take the pages of a shared group. For a cursor that is ahead,
+ * the read would hide other duplicates. */
+static bool shares(const struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+
+    return subscription_filter(s) != NULL && s->format->live &&
+           !replay->alone && replay->allowed_place == 0 &&
+           replay->position.mode == REPLAY_MODE_FORWARD &&
+           !(s->scope != NULL &&
+             scope_check_pending(s->scope, replay->at, 0)) &&
+           !replay_queue_is_ahead(replay);
+}
+
+static struct bytes shared_key_of(struct replay_queue *queue,
+                                  const struct subscription *s)
+{
+    buffer_clear(&queue->key);
+    buffer_u64(&queue->key, UINT64_MAX); /* which no mode is */
+    buffer_u64(&queue->key, (uintptr_t)s->scope);
+    for (size_t i = 0; i < s->link_count; i++) {
+        buffer_u64(&queue->key, (uintptr_t)s->links[i].topic);
+    }
+    return buffer_view(&queue->key);
+}
+
 static struct bytes key_of(struct replay_queue *queue,
                            const struct replay *replay)
 {
@@ -151,7 +177,7 @@ static struct replay_group *new_group(struct replay_queue *queue,
 {
     struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
 
-    group->again_count = 0;
+    group->again_count = group->page_count = 0;
     memcpy(group->key, key.data, key.len);
     list_init(&group->members);
     group->user = user;
@@ -163,13 +189,16 @@ static struct replay_group *new_group(struct replay_queue *queue,
 
 static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
 {
-    struct bytes key = key_of(queue, replay);
+    bool shared = shares(replay);
+    struct bytes key = shared ? shared_key_of(queue, replay->subscription)
+                              : key_of(queue, replay);
     struct map_node *node = map_find(&queue->groups, key);
     struct replay_group *group =
         node != NULL
             ? map_entry(node, struct replay_group, node)
             : new_group(queue, key, replay->subscription->client->user);
 
+    group->shared = shared;
     list_push_back(&group->members, &replay->wait_node);
     replay->awaits = REPLAY_AWAITS_PAGE;
 }
@@ -413,6 +442,11 @@ void replay_queue_served(struct replay_queue *queue, struct replay_group *group)
     if (list_empty(&group->members)) {
         free_group(queue, group);
     } else {
+        /* A group must not stay apart for a user that has left it. */
+        share_release(&queue->shares, group->user, 1);
+        group->user = list_entry(group->members.next, struct replay, wait_node)
+                          ->subscription->client->user;
+        share_add(&queue->shares, group->user, 1);
         dequeue(queue, group);
         enqueue(queue, group);
     }

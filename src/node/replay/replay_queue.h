@@ -2,8 +2,8 @@
 /* Where replays wait (enum replay_awaits), and which one reads next.
  *
  * Replays that want the same page of the log form a *group*, which is served
- * with one read. They have the same channels, place, cursor and format.
- * Groups are served
+ * with one read. They have the same channels, place, cursor and format. A
+ * shared group needs only the same channels (replay_share.h). Groups are served
  * in turn. Those beyond a user's share wait apart, and together get one turn in
  * each round.
  *
@@ -28,7 +28,9 @@ struct replay_group {
     struct list queue_node;
     struct list members;  /* by replay.wait_node */
     unsigned again_count; /* in a row, its page was read again */
+    unsigned page_count;  /* for replay_share_choose() */
     uint32_t user;        /* of its first member */
+    bool shared;
     uint8_t key[];
 };
 

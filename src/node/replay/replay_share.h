@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One read of the log for many filtered replays.
+ *
+ * Such replays each have their own place and filter, so no two want the same
+ * page. If each parsed every event, a crowd would advance more slowly than the
+ * log. So those of the same topics form one *shared* group (replay_queue.h).
+ * Its page is read without any reader's limits, each event is parsed once, and
+ * the page serves every member whose place lies in it.
+ *
+ * The pages begin alternately at the member that has waited longest, and at the
+ * one that is furthest behind. The first keeps the group fair. The second
+ * collects the members, until they advance together.
+ *
+ * Only retained events are the same for all readers. So the page ends before
+ * anything that could be a gap, and the members near that place read *alone*
+ * until they are past it. So does a member whose matches fill its own pages. */
+#ifndef NODE_REPLAY_REPLAY_SHARE_H
+#define NODE_REPLAY_REPLAY_SHARE_H
+
+#include "src/node/replay/log_page.h"
+
+struct replay;
+struct replay_group;
+struct shard;
+
+struct replay_share {
+    struct subscription *unlimited; /* for which the page is read */
+    uint64_t from;                  /* the first place of the page */
+    uint64_t end;                   /* the last place that all can share */
+    bool cut;                       /* a possible gap follows `end` */
+    bool present;                   /* nothing follows `end` */
+    struct vector at;     /* the page leaves out the events that this covers */
+    struct vector passed; /* covers the page's records */
+
+    /* These have an element for each record up to `end`. */
+    size_t count;
+    const struct log_page_record *records;
+    struct filter_event *events;
+    uint32_t *bits; /* subscription_event_bits(); 0: it is no retained event */
+
+    size_t cost;         /* of the work so far, in bytes of output */
+    struct log_page own; /* see replay_share_select() */
+};
+
+/* Make the member first at which the group's next page begins. */
+void replay_share_choose(struct replay_group *group);
+
+/* Turn the request of that member into one for the whole group. */
+struct replay_share *replay_share_new(const struct replay *first,
+                                      struct log_page_request *request);
+void replay_share_free(struct replay_share *share);
+
+/* Find the part of `read` that all members can share. `read` must last as long
+ * as the share. */
+void replay_share_take(struct shard *shard, const struct log_page *read);
+
+/* Whether the member is to read its next page alone. */
+bool replay_share_ends(const struct replay_share *share,
+                       const struct replay *replay);
+
+/* Whether that part continues where the member is. */
+bool replay_share_serves(const struct replay_share *share,
+                         const struct replay *replay);
+
+/* Set `own` to what the member would have read by itself. False: that has no
+ * event for it, and does not reach the present, so `own` is not set. */
+bool replay_share_select(struct replay_share *share,
+                         const struct replay *replay);
+
+#endif
