@@ -11,7 +11,6 @@
 #include "src/io/net/socket.h"
 #include "src/io/net/stream.h"
 #include "src/node/client/client.h"
-#include "src/node/delivery/subscription.h"
 #include "src/node/shard/shard.h"
 #include "src/node/shard/walk.h"
 #include "storage/log/log.h"
@@ -105,7 +104,7 @@ static bool read_pages(const struct shard_turn *turn)
     while (bytes < PAGES_BYTES_PER_TURN &&
            (bytes == 0 || uv_hrtime() < limits.late_ns) &&
            shard_next_page(turn->shard, &request)) {
-        bool filters = subscription_filter(request.subscription) != NULL;
+        bool filters = request.filters;
         uint64_t ms = filters ? STEP_FILTERS_MS : STEP_PAGES_MS;
 
         limits.late_ns = smaller(limits.late_ns, uv_hrtime() + ms * 1000000);

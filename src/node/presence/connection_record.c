@@ -97,11 +97,12 @@ void connection_record_view_subscription(const struct subscription *s,
                                                 subscription_interval_ms(s) > 0,
                                             .open = s};
     ret->user = lease_user(&s->lease, &ret->mode);
-    if (s->replay != NULL && !replay_is_resting(s->replay)) {
+    if (s->replay != NULL &&
+        !(ret->paced && s->replay->awaits == REPLAY_AWAITS_REST)) {
         ret->replaying = true;
         ret->replaying_ms = shard->now.mono_ms - s->replay->began_ms;
         ret->position = larger(s->replay->position.place, 1) - 1;
-        ret->behind = place - smaller(ret->position, place);
+        ret->behind = replay_distance(s->replay);
     } else if (client_subscribes(s->client)) {
         ret->position = larger(s->after_place, place);
     }

@@ -27,6 +27,7 @@ struct subscription;
 /* What a page is to hold. Everything that it points to is borrowed. */
 struct log_page_request {
     const struct subscription *subscription;
+    bool filters; /* its events will be parsed for a filter */
     bool cursors; /* the subscription's format has cursors, and so gaps */
 
     /* Reading begins at its place. In a mode that reads backwards, the page

@@ -21,6 +21,13 @@ const struct vector *replay_at(const struct subscription *subscription)
     return subscription->replay != NULL ? subscription->replay->at : NULL;
 }
 
+uint64_t replay_distance(const struct replay *replay)
+{
+    uint64_t place = replay->subscription->client->shard->fanout->place;
+
+    return place - smaller(larger(replay->position.place, 1) - 1, place);
+}
+
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
     const struct subscription *s = replay->subscription;
@@ -219,7 +226,7 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
     } else {
         subscription_replay(subscription, replay);
     }
-    replay_queue_add(replay);
+    replay_queue_begin(replay);
 }
 
 void replay_advance(struct replay *replay, const struct replay_page *page)

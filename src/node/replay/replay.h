@@ -26,7 +26,7 @@ enum replay_awaits {
     REPLAY_AWAITS_TURN,       /* its client's other replays, or its output */
     REPLAY_AWAITS_PAGE,       /* the page of its group */
     REPLAY_AWAITS_WALK,       /* events that its shard has yet to walk past */
-    REPLAY_AWAITS_REST,       /* the end of a paced subscription's interval */
+    REPLAY_AWAITS_REST,       /* a time: see replay_queue_rest() */
     REPLAY_AWAITS_PERMISSION, /* the end of its subscription's suspension */
 };
 
@@ -61,16 +61,17 @@ struct replay {
     uint64_t continued_from;
 };
 
-static inline bool replay_is_resting(const struct replay *replay)
-{
-    return replay->awaits == REPLAY_AWAITS_REST;
-}
-
 /* Whether it has yet to find its start. It accepts NULL. */
 static inline bool replay_is_searching(const struct replay *replay)
 {
     return replay != NULL && replay->position.mode == REPLAY_MODE_LAST;
 }
+
+/* A shared read (replay_share.h) passes so many places in about 0.1 s. */
+#define REPLAY_NEAR_PLACES 65536
+
+/* How many places it is behind its shard. */
+uint64_t replay_distance(const struct replay *replay);
 
 /* The position of a subscription's replay, or NULL if it is live. */
 const struct vector *replay_at(const struct subscription *subscription);

@@ -23,6 +23,10 @@
  * complete a long one. Its bytes count so many times. */
 #define RESPONSE_WEIGHT 4
 
+/* The members within so many places after the cut of a shared page probably
+ * meet a gap too. Finding that out for each would cost a page. */
+#define CUT_PLACES 1024
+
 /* Parsing so many bytes for a filter counts as one more record of a probe. */
 #define PROBE_FILTERED_BYTES (LOG_PAGE_FILTERED_BYTES_MAX / REPLAY_PROBES_MAX)
 
@@ -61,7 +65,11 @@ static void go_on(struct replay *replay, const struct replay_page *page)
         replay->allowed_place = 0;
     }
     if (rests(replay, page)) {
-        replay_queue_rest(replay);
+        /* The shard's clock counts whole milliseconds, so one is added. */
+        replay_queue_rest(replay,
+                          shard->now.mono_ms +
+                              subscription_interval_ms(replay->subscription) +
+                              1);
     } else if (page->waits ||
                (!replay_mode_is_back(page->mode) && !page->nulls_left &&
                 page->next.place > shard->fanout->place)) {
@@ -103,16 +111,16 @@ static void count_paced(const struct replay *replay,
     }
 }
 
-/* `live`: with the page, it meets the present. */
 static void give_one(struct replay *replay,
                      const struct replay_page *page,
-                     bool live,
                      struct moment now)
 {
     struct subscription *s = replay->subscription;
     struct client *client = s->client;
     struct shard *shard = client->shard;
     bool present = page->next.place > page->until_place;
+    bool live = page->next.place > shard->fanout->place &&
+                scope_covers(s->scope, &shard->fanout->vector, &page->at);
     enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
     if (s->finished) {
@@ -151,7 +159,7 @@ static void give_one(struct replay *replay,
     delivery_page_give(s, page->mark, page->bytes);
     replay->alone = page->gapped || page->passes.count > 0 ||
                     page->bytes > page->bytes_max / 2 ||
-                    (page->share != NULL && page->share->cut);
+                    (page->share != NULL && replay->alone);
     if (s->latest) {
         count_paced(replay, page);
         replay->position.latest = page->next.latest;
@@ -192,14 +200,8 @@ static void fail(struct replay_group *group, struct moment now, enum problem p)
 }
 
 /* As many members as may be given it now; returns the bytes. */
-static size_t give(struct shard *shard,
-                   struct replay_page *page,
-                   struct moment now)
+static size_t give(struct replay_page *page, struct moment now)
 {
-    bool live = page->next.place > shard->fanout->place &&
-                scope_covers(page->representative->subscription->scope,
-                             &shard->fanout->vector,
-                             &page->at);
     size_t given = 0;
 
     do {
@@ -211,10 +213,10 @@ static size_t give(struct shard *shard,
         }
         c = replay->subscription->client;
         replay_queue_leave_group(replay);
-        give_one(replay, page, live, now);
+        give_one(replay, page, now);
         given += larger(page->bytes, GIVEN_BYTES_MIN) +
                  (c->listed ? 0 : RESPONSE_WEIGHT * (page->bytes + c->out.len));
-    } while (given < REPLAY_GIVE_BYTES_MAX && !page->group->shared);
+    } while (given < REPLAY_GIVE_BYTES_MAX);
     return given;
 }
 
@@ -313,91 +315,71 @@ static bool take_back(struct shard *shard,
     return readable;
 }
 
-/* The page has begun for the members of its group, and `read` is theirs. */
-static size_t take_and_give(struct shard *shard,
-                            struct moment now,
-                            const struct log_page *read)
+/* A member without an event stays in the group. One that is far behind must not
+ * hold up its client's other replays for so long. */
+static void pass_share(struct replay_page *page, struct replay *replay)
 {
-    struct replay_page *page = &shard->replays->page;
-    const struct replay *r = page->representative;
-    bool back = replay_mode_is_back(page->mode);
-    size_t bytes = 0;
-
-    if (r->ahead &&
-        downtime_covers(
-            &shard->options, &shard->fanout->vector, r->at, r->snapshot)) {
-        fail(page->group, now, PROBLEM_CURSOR_UNKNOWN);
-    } else if (read->failed || (back && !take_back(shard, page, read))) {
-        fail(page->group, now, PROBLEM_STORAGE_READ);
-    } else if (back || replay_page_take(shard, page, read)) {
-        bytes = give(shard, page, now);
+    page->next = replay->position;
+    page->next.place = page->share->end + 1;
+    vector_copy(&page->at, replay->at);
+    vector_merge(&page->at, &page->share->passed);
+    replay_narrow(replay, &page->at);
+    if (replay->node.next != replay->node.prev &&
+        replay_distance(replay) > REPLAY_NEAR_PLACES) {
+        go_on(replay, page);
+        replay_queue_offer(replay->subscription->client);
+    } else {
+        replay_advance(replay, page);
     }
-    delivery_truncate(&shard->fanout->deliveries, page->mark);
-    return bytes;
 }
 
-/* Returns whether the member keeps its turn in the shared group. */
-static bool give_share(struct shard *shard,
+static void give_share(struct shard *shard,
                        struct moment now,
                        struct replay *replay)
 {
     struct replay_page *page = &shard->replays->page;
     struct replay_share *share = page->share;
-    struct replay_group only = {0};
+    uint64_t place = replay->position.place;
+    bool serves = (place <= share->end || share->present) &&
+                  vector_covers(replay->at, &share->at);
 
-    replay->alone = replay_share_ends(share, replay);
-    if (!replay_share_serves(share, replay) ||
-        !client_takes_page(replay->subscription->client)) {
-        if (!replay->alone) {
-            return true;
+    replay->alone = share->cut && place <= share->end + CUT_PLACES;
+    if (serves && !replay_share_select(share, replay)) {
+        pass_share(page, replay);
+    } else if (serves) {
+        replay_queue_leave_group(replay);
+        if (client_takes_page(replay->subscription->client)) {
+            replay_page_begin(shard, page, replay);
+            if (replay_page_take(shard, page, &share->own)) {
+                give_one(replay, page, now);
+            }
+            share->cost += larger(page->bytes, GIVEN_BYTES_MIN);
+            delivery_truncate(&shard->fanout->deliveries, page->mark);
+            replay_queue_offer(replay->subscription->client);
         }
-        replay_queue_regroup(replay);
-    } else if (replay_share_select(share, replay)) {
-        list_init(&only.members);
-        list_push_back(&only.members, &replay->wait_node);
-        replay_page_begin(shard, page, &only);
-        share->cost += take_and_give(shard, now, &share->own);
-        page->group = NULL;
-        return list_pop_front(&only.members) != NULL;
-    } else {
-        page->next = replay->position;
-        page->next.place = share->end + 1;
-        vector_copy(&page->at, replay->at);
-        vector_merge(&page->at, &share->passed);
-        replay_narrow(replay, &page->at);
-        go_on(replay, page);
-        replay_queue_offer(replay->subscription->client);
+        return;
     }
-    return false;
+    if (replay->alone) {
+        replay_queue_regroup(replay);
+    }
 }
 
-/* The members that it serves join the group again, behind the others. */
+/* What one member gets does not concern the others, which are other clients. */
 static size_t give_shared(struct shard *shard,
                           struct moment now,
                           const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
-    struct list *members = &page->group->members;
-    struct list untried;
-    struct list others;
-    struct list *node;
-    size_t cost;
+    size_t cost = 0;
 
     replay_share_take(shard, read);
-    list_init(&untried);
-    list_init(&others);
-    list_splice_back(&untried, members);
-    while (page->share->cost < REPLAY_GIVE_BYTES_MAX &&
-           (node = list_pop_front(&untried)) != NULL) {
-        if (give_share(
-                shard, now, list_entry(node, struct replay, wait_node))) {
-            list_push_back(&others, node);
+    list_each_safe(node, &page->group->members)
+    {
+        give_share(shard, now, list_entry(node, struct replay, wait_node));
+        if ((cost = page->share->cost) >= REPLAY_GIVE_BYTES_MAX) {
+            break;
         }
     }
-    list_splice_back(&others, &untried);
-    list_splice_back(&others, members);
-    list_splice_back(members, &others);
-    cost = page->share->cost;
     replay_share_free(page->share);
     page->share = NULL;
     return cost;
@@ -408,14 +390,26 @@ size_t replay_give(struct shard *shard,
                    const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
-    struct replay_group *group = page->group;
-    size_t bytes;
+    const struct replay *r = page->representative;
+    bool back = replay_mode_is_back(page->mode);
+    size_t bytes = 0;
 
-    check(group != NULL);
+    check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
-    bytes = page->share != NULL ? give_shared(shard, now, read)
-                                : take_and_give(shard, now, read);
-    replay_queue_served(&shard->replays->queue, group);
+    if (page->share != NULL) {
+        bytes = give_shared(shard, now, read);
+    } else if (r->ahead && downtime_covers(&shard->options,
+                                           &shard->fanout->vector,
+                                           r->at,
+                                           r->snapshot)) {
+        fail(page->group, now, PROBLEM_CURSOR_UNKNOWN);
+    } else if (read->failed || (back && !take_back(shard, page, read))) {
+        fail(page->group, now, PROBLEM_STORAGE_READ);
+    } else if (back || replay_page_take(shard, page, read)) {
+        bytes = give(page, now);
+    }
+    delivery_truncate(&shard->fanout->deliveries, page->mark);
+    replay_queue_served(&shard->replays->queue, page->group);
     page->group = NULL;
     return bytes;
 }

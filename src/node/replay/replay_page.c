@@ -50,12 +50,10 @@ static void begin_back(const struct shard *shard, struct replay_page *page)
 
 void replay_page_begin(struct shard *shard,
                        struct replay_page *page,
-                       struct replay_group *group)
+                       const struct replay *representative)
 {
-    const struct replay *representative = replay_queue_member(group);
     const struct subscription *s = representative->subscription;
 
-    page->group = group;
     page->representative = representative;
     page->mode = representative->position.mode;
     page->next = representative->position;
@@ -148,11 +146,10 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
     if (group == NULL) {
         return false;
     }
-    if (group->shared) {
-        replay_share_choose(group);
-    }
-    replay_page_begin(shard, page, group);
-    representative = page->representative;
+    page->group = group;
+    representative =
+        group->shared ? replay_share_first(group) : replay_queue_member(group);
+    replay_page_begin(shard, page, representative);
     overhead = delivery_page_overhead(representative->subscription,
                                       page->at.count + page->snapshot.count);
     *ret =
@@ -167,6 +164,7 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
                                   .count_max = page->count_max,
                                   .bytes_max = page->bytes_max,
                                   .event_bytes = overhead};
+    ret->filters = subscription_filter(ret->subscription) != NULL;
     ret->cursors = ret->subscription->format->cursors;
     if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);

@@ -64,10 +64,10 @@ struct replay_page {
  * long. */
 bool replay_page_next(struct shard *shard, struct log_page_request *ret);
 
-/* Begin the page for the group's first member, without a request. */
+/* Begin the page anew, for a member of its shared group. */
 void replay_page_begin(struct shard *shard,
                        struct replay_page *page,
-                       struct replay_group *group);
+                       const struct replay *representative);
 
 /* Make it of what was read forwards. False: some of that has left the log
  * meanwhile, and it is to be read again. */

@@ -19,6 +19,12 @@
 #define RETRY_LATEST_MS 50
 #define AHEAD_WAIT_MS 5000
 
+/* Filtered replays that are so far behind begin together at such intervals,
+ * while more than so many readers of their topic are not live. */
+#define GATHER_PLACES 256
+#define GATHER_MS 250
+#define GATHER_CROWD 64
+
 /* A page is no longer than this, however large the send buffers may become. */
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
 
@@ -75,12 +81,20 @@ static void dequeue(struct replay_queue *queue, struct replay_group *group)
     }
 }
 
+static void close_group(struct replay_queue *queue, struct replay_group *group)
+{
+    if (!group->closed) {
+        map_remove(&queue->groups, &group->node);
+    }
+    group->closed = true;
+}
+
 static void free_group(struct replay_queue *queue, struct replay_group *group)
 {
     check(list_empty(&group->members));
     dequeue(queue, group);
     share_release(&queue->shares, group->user, 1);
-    map_remove(&queue->groups, &group->node);
+    close_group(queue, group);
     free(group);
 }
 
@@ -120,18 +134,25 @@ static bool shares(const struct replay *replay)
     const struct subscription *s = replay->subscription;
 
     return subscription_filter(s) != NULL && s->format->live &&
-           !replay->alone && replay->allowed_place == 0 &&
+           !replay->alone && !replay->ahead && replay->allowed_place == 0 &&
            replay->position.mode == REPLAY_MODE_FORWARD &&
            !(s->scope != NULL &&
              scope_check_pending(s->scope, replay->at, 0)) &&
            !replay_queue_is_ahead(replay);
 }
 
+/* Members wait for the one that is furthest behind, so their distances from the
+ * present may differ only by a factor of eight, unless all are short. The key
+ * begins with a number that no mode has. */
 static struct bytes shared_key_of(struct replay_queue *queue,
-                                  const struct subscription *s)
+                                  const struct replay *replay)
 {
+    const struct subscription *s = replay->subscription;
+    uint64_t far = replay_distance(replay) / REPLAY_NEAR_PLACES;
+
     buffer_clear(&queue->key);
-    buffer_u64(&queue->key, UINT64_MAX); /* which no mode is */
+    buffer_u64(&queue->key, UINT64_MAX);
+    buffer_u64(&queue->key, (uint64_t)__builtin_clzll(2 * far + 1) / 3);
     buffer_u64(&queue->key, (uintptr_t)s->scope);
     for (size_t i = 0; i < s->link_count; i++) {
         buffer_u64(&queue->key, (uintptr_t)s->links[i].topic);
@@ -177,7 +198,8 @@ static struct replay_group *new_group(struct replay_queue *queue,
 {
     struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
 
-    group->again_count = group->page_count = 0;
+    group->again_count = 0;
+    group->closed = false;
     memcpy(group->key, key.data, key.len);
     list_init(&group->members);
     group->user = user;
@@ -190,8 +212,8 @@ static struct replay_group *new_group(struct replay_queue *queue,
 static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
 {
     bool shared = shares(replay);
-    struct bytes key = shared ? shared_key_of(queue, replay->subscription)
-                              : key_of(queue, replay);
+    struct bytes key =
+        shared ? shared_key_of(queue, replay) : key_of(queue, replay);
     struct map_node *node = map_find(&queue->groups, key);
     struct replay_group *group =
         node != NULL
@@ -236,7 +258,7 @@ void replay_queue_check(const struct replay *r)
     check(list_empty(&r->node) != (page || r->awaits == REPLAY_AWAITS_TURN));
     check(list_empty(&r->wait_node) !=
           (page || r->awaits == REPLAY_AWAITS_WALK));
-    check((r->rest.slot != HEAP_NO_SLOT) == replay_is_resting(r));
+    check((r->rest.slot != HEAP_NO_SLOT) == (r->awaits == REPLAY_AWAITS_REST));
     check(!s->suspended || r->allowed_place != 0 || list_empty(&r->node));
     check(r->awaits != REPLAY_AWAITS_PERMISSION || s->suspended);
 }
@@ -305,18 +327,14 @@ void replay_queue_wait(struct replay *replay)
     }
 }
 
-/* The shard's clock counts whole milliseconds, so one more is added. */
-void replay_queue_rest(struct replay *replay)
+void replay_queue_rest(struct replay *replay, uint64_t until_ms)
 {
-    const struct subscription *s = replay->subscription;
-    struct shard *shard = s->client->shard;
+    struct shard *shard = replay->subscription->client->shard;
 
     check(replay->awaits == REPLAY_AWAITS_NOTHING);
     replay->awaits = REPLAY_AWAITS_REST;
     replay->served = false;
-    heap_insert(&shard->replays->queue.resting,
-                &replay->rest,
-                shard->now.mono_ms + subscription_interval_ms(s) + 1);
+    heap_insert(&shard->replays->queue.resting, &replay->rest, until_ms);
 }
 
 void replay_queue_turn(struct replay *replay)
@@ -343,7 +361,8 @@ void replay_queue_allow(struct replay *replay, uint64_t place)
 {
     replay->allowed_place =
         replay->subscription->suspended == SUSPEND_RECHECK ? place : 0;
-    if (replay->awaits != REPLAY_AWAITS_WALK && !replay_is_resting(replay)) {
+    if (replay->awaits != REPLAY_AWAITS_WALK &&
+        replay->awaits != REPLAY_AWAITS_REST) {
         replay_queue_leave(replay);
         replay_queue_turn(replay);
         replay_queue_offer(replay->subscription->client);
@@ -362,6 +381,21 @@ void replay_queue_add(struct replay *replay)
         replay_queue_turn(replay);
     }
     replay_queue_offer(client);
+}
+
+/* In a storm, a shared group would otherwise begin in every turn, and each
+ * would read the same events. */
+void replay_queue_begin(struct replay *replay)
+{
+    const struct topic *topic = replay->subscription->links[0].topic;
+    uint64_t now_ms = replay->subscription->client->shard->now.mono_ms;
+
+    if (topic->count - topic->live_count > GATHER_CROWD && shares(replay) &&
+        replay_distance(replay) > GATHER_PLACES) {
+        replay_queue_rest(replay, now_ms - now_ms % GATHER_MS + GATHER_MS);
+    } else {
+        replay_queue_add(replay);
+    }
 }
 
 void replay_queue_walked(struct shard *shard)
@@ -430,6 +464,9 @@ struct replay_group *replay_queue_next(struct replay_queue *queue)
             list_entry(queue->groups_due.next, struct replay_group, queue_node);
 
         if (replay_queue_member(group) != NULL) {
+            if (group->shared) {
+                close_group(queue, group);
+            }
             return group;
         }
         free_group(queue, group);
@@ -442,11 +479,6 @@ void replay_queue_served(struct replay_queue *queue, struct replay_group *group)
     if (list_empty(&group->members)) {
         free_group(queue, group);
     } else {
-        /* A group must not stay apart for a user that has left it. */
-        share_release(&queue->shares, group->user, 1);
-        group->user = list_entry(group->members.next, struct replay, wait_node)
-                          ->subscription->client->user;
-        share_add(&queue->shares, group->user, 1);
         dequeue(queue, group);
         enqueue(queue, group);
     }

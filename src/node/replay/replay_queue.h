@@ -28,9 +28,9 @@ struct replay_group {
     struct list queue_node;
     struct list members;  /* by replay.wait_node */
     unsigned again_count; /* in a row, its page was read again */
-    unsigned page_count;  /* for replay_share_choose() */
     uint32_t user;        /* of its first member */
     bool shared;
+    bool closed; /* it is shared and has begun, so no key finds it */
     uint8_t key[];
 };
 
@@ -41,7 +41,7 @@ struct replay_queue {
     struct replay_group *extra; /* the one of those that is due, or NULL */
     struct shares shares;       /* count groups */
     struct list walkless;       /* replays that wait for the shard to walk on */
-    struct heap resting;        /* paced replays, by the end of their rest */
+    struct heap resting;        /* by the end of their rest */
     uint64_t retry_ms;          /* see replay_queue_tick() */
     bool polls;                 /* a replay of values waits */
     struct buffer key;          /* while a group is looked for */
@@ -79,8 +79,13 @@ bool replay_queue_is_ahead(const struct replay *replay);
 /* It waits for the shard to walk on, and is not its client's next meanwhile. */
 void replay_queue_wait(struct replay *replay);
 
-/* Likewise, a paced one waits for its subscription's interval. */
-void replay_queue_rest(struct replay *replay);
+/* Likewise, it waits until that time. The wait counts against no rate and no
+ * deadline. */
+void replay_queue_rest(struct replay *replay, uint64_t until_ms);
+
+/* Add a new replay. In a crowd, a filtered one first rests until others have
+ * gathered, to share their read. */
+void replay_queue_begin(struct replay *replay);
 
 /* The shard has walked on: those that waited for it are added again. */
 void replay_queue_walked(struct shard *shard);

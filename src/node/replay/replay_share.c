@@ -12,38 +12,25 @@
 #define PAGE_BYTES ((size_t)256 << 10)
 #define EVENT_BYTES 64
 
-/* Members within so many places after a cut probably meet a gap too. Finding
- * that out for one at a time would cost a pass over the group each. */
-#define CUT_PLACES 1024
-
 /* What the test of one filter costs, in bytes of output. */
 #define FILTER_COST 16
 
 /* Among those at one place, the lowest cursor lets the page serve them all. */
-static bool is_behind(const struct replay *a, const struct replay *b)
-{
-    return a->position.place != b->position.place
-               ? a->position.place < b->position.place
-               : !vector_covers(a->at, b->at);
-}
-
-void replay_share_choose(struct replay_group *group)
+struct replay *replay_share_first(struct replay_group *group)
 {
     struct replay *first = replay_queue_member(group);
 
-    if (group->page_count++ % 2 == 1) {
-        return;
-    }
     list_each(node, &group->members)
     {
         struct replay *r = list_entry(node, struct replay, wait_node);
 
-        if (is_behind(r, first) && client_takes_page(r->subscription->client)) {
+        if (r->position.place < first->position.place ||
+            (r->position.place == first->position.place &&
+             !vector_covers(r->at, first->at))) {
             first = r;
         }
     }
-    list_remove(&first->wait_node);
-    list_push_back(group->members.next, &first->wait_node);
+    return first;
 }
 
 /* With this position, the read reports whatever is a gap for any reader. */
@@ -77,85 +64,61 @@ void replay_share_free(struct replay_share *share)
     free(share);
 }
 
-/* The first place of `read` that could be a gap, or UINT64_MAX. */
-static uint64_t find_cut(const struct replay_page *page,
-                         const struct log_page *read)
+/* Whether the record could be a gap, or follow one. */
+static bool cuts(const struct replay_share *share,
+                 const struct log_page_record *r)
 {
-    const struct subscription *s = page->representative->subscription;
-    bool scan = subscription_channel(s).len == 0;
-    struct vector at;
+    uint64_t had = vector_get(&share->passed, r->origin);
+    bool scan = subscription_channel(share->unlimited).len == 0;
 
-    vector_copy(&at, &page->begin);
-    for (size_t i = 0; i < read->count; i++) {
-        const struct log_page_record *r = &read->records[i];
-        uint64_t had = vector_get(&at, r->origin);
-
-        if (r->after_corrupt ||
-            (r->state != EVENT_RETAINED && r->state != EVENT_OTHER) ||
-            (had < r->sequence &&
-             ((scan && had < r->predecessor) ||
-              event_epoch(had) < event_epoch(r->sequence)))) {
-            return r->place;
-        }
-        (void)vector_raise(&at, r->origin, r->sequence);
-    }
-    return read->corrupt || (read->next_break.to.sequence != 0 &&
-                             read->covered_place >= read->next_break.place)
-               ? read->covered_place + 1
-               : UINT64_MAX;
+    return r->after_corrupt ||
+           (r->state != EVENT_RETAINED && r->state != EVENT_OTHER) ||
+           (had < r->sequence && ((scan && had < r->predecessor) ||
+                                  event_epoch(had) < event_epoch(r->sequence)));
 }
 
 void replay_share_take(struct shard *shard, const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
     struct replay_share *share = page->share;
-    const struct subscription *s = share->unlimited;
-    uint64_t cut =
-        read->failed || read->missed.count > 0 || page->gapped ||
-                replay_gap_trimmed(shard, page) ||
-                !vector_covers(&share->at, &page->at) ||
-                read->covered_place < smaller(share->from, page->until_place)
-            ? 0
-            : find_cut(page, read);
+    bool cut_after =
+        read->corrupt || (read->next_break.to.sequence != 0 &&
+                          read->covered_place >= read->next_break.place);
 
-    share->cut = cut != UINT64_MAX;
-    share->end = share->cut ? share->from - 1 : read->covered_place;
-    share->present = !share->cut && share->end >= page->until_place;
+    share->cut = read->failed || read->missed.count > 0 || page->gapped ||
+                 replay_gap_trimmed(shard, page) ||
+                 !vector_covers(&share->at, &page->at) ||
+                 read->covered_place < smaller(share->from, page->until_place);
+    share->end = share->from - 1;
     share->records = read->records;
     share->events = alloc_zero((read->count + 1) * sizeof(share->events[0]));
-    share->bits = alloc_zero((read->count + 1) * sizeof(share->bits[0]));
+    share->bits = alloc_raw((read->count + 1) * sizeof(share->bits[0]));
+    vector_copy(&share->passed, &page->begin);
+    while (!share->cut && share->count < read->count) {
+        const struct log_page_record *r = &read->records[share->count];
+        struct filter_event *event = &share->events[share->count];
 
-    /* A member must not turn live before a gap at the end of the log. */
-    cut = share->cut ? smaller(cut, page->until_place) : cut;
-    for (size_t i = 0; i < read->count && read->records[i].place < cut; i++) {
-        const struct log_page_record *r = &read->records[i];
-
-        share->count++;
-        share->end = larger(share->end, r->place);
-        share->events[i].content = r->content;
-        (void)vector_raise(&share->passed, r->origin, r->sequence);
-        if (r->state == EVENT_RETAINED) {
-            share->bits[i] =
-                subscription_event_bits(&shard->fanout->subscriptions,
-                                        s->links[0].topic,
-                                        r->end ? NULL : &share->events[i]);
+        /* A member must not turn live before a gap at the end of the log. */
+        share->cut =
+            cuts(share, r) || (cut_after && r->place >= page->until_place);
+        if (!share->cut) {
+            event->content = r->content;
+            share->end = r->place;
+            (void)vector_raise(&share->passed, r->origin, r->sequence);
+            share->bits[share->count++] =
+                r->state != EVENT_RETAINED
+                    ? 0
+                    : subscription_event_bits(&shard->fanout->subscriptions,
+                                              share->unlimited->links[0].topic,
+                                              r->end ? NULL : event);
         }
     }
-}
-
-bool replay_share_ends(const struct replay_share *share,
-                       const struct replay *replay)
-{
-    return share->cut && replay->position.place >= share->from &&
-           replay->position.place <= share->end + CUT_PLACES;
-}
-
-bool replay_share_serves(const struct replay_share *share,
-                         const struct replay *replay)
-{
-    return replay->position.place >= share->from &&
-           (replay->position.place <= share->end || share->present) &&
-           vector_covers(replay->at, &share->at);
+    vector_remove(&share->passed, VECTOR_FLOOR); /* a member's may be lower */
+    share->cut |= cut_after;
+    if (!share->cut) {
+        share->end = read->covered_place;
+        share->present = share->end >= page->until_place;
+    }
 }
 
 /* The index of the member's next event from `i` on, or the count. */

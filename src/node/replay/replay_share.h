@@ -7,9 +7,10 @@
  * Its page is read without any reader's limits, each event is parsed once, and
  * the page serves every member whose place lies in it.
  *
- * The pages begin alternately at the member that has waited longest, and at the
- * one that is furthest behind. The first keeps the group fair. The second
- * collects the members, until they advance together.
+ * Each page begins at the member that is furthest behind, so the group collects
+ * its members on its way to the present. It admits no more after its first
+ * page, because they could hold it back for ever. A member leaves it with its
+ * first event, and joins the next group when its socket has taken that.
  *
  * Only retained events are the same for all readers. So the page ends before
  * anything that could be a gap, and the members near that place read *alone*
@@ -30,20 +31,23 @@ struct replay_share {
     bool cut;                       /* a possible gap follows `end` */
     bool present;                   /* nothing follows `end` */
     struct vector at;     /* the page leaves out the events that this covers */
-    struct vector passed; /* covers the page's records */
+    struct vector passed; /* covers those and the page's records */
 
     /* These have an element for each record up to `end`. */
     size_t count;
     const struct log_page_record *records;
     struct filter_event *events;
-    uint32_t *bits; /* subscription_event_bits(); 0: it is no retained event */
+
+    /* subscription_event_bits(), or 0 for a record that is no event of theirs.
+     */
+    uint32_t *bits;
 
     size_t cost;         /* of the work so far, in bytes of output */
     struct log_page own; /* see replay_share_select() */
 };
 
-/* Make the member first at which the group's next page begins. */
-void replay_share_choose(struct replay_group *group);
+/* The member at which the group's next page begins. */
+struct replay *replay_share_first(struct replay_group *group);
 
 /* Turn the request of that member into one for the whole group. */
 struct replay_share *replay_share_new(const struct replay *first,
@@ -53,14 +57,6 @@ void replay_share_free(struct replay_share *share);
 /* Find the part of `read` that all members can share. `read` must last as long
  * as the share. */
 void replay_share_take(struct shard *shard, const struct log_page *read);
-
-/* Whether the member is to read its next page alone. */
-bool replay_share_ends(const struct replay_share *share,
-                       const struct replay *replay);
-
-/* Whether that part continues where the member is. */
-bool replay_share_serves(const struct replay_share *share,
-                         const struct replay *replay);
 
 /* Set `own` to what the member would have read by itself. False: that has no
  * event for it, and does not reach the present, so `own` is not set. */

@@ -184,7 +184,8 @@ static void judge_ahead(const struct judging *q)
     if (open->suspended & SUSPEND_RECHECK) {
         message = "The subscription is suspended until onSubscribe or the "
                   "authorizer responds to a recheck.";
-    } else if (open->replay != NULL && replay_is_resting(open->replay)) {
+    } else if (open->replay != NULL && open->latest &&
+               open->replay->awaits == REPLAY_AWAITS_REST) {
         message = "The subscription is paced, and gets the channel's newest "
                   "value at the end of its interval.";
     } else if (open->suspended || open->replay == NULL) {
