@@ -16,10 +16,6 @@
 #include "src/node/resume/resume.h"
 #include "src/node/stream/stream_end.h"
 
-/* A reader with this start gets every retained event, after the gaps that any
- * cursor would get. It also gets them if it reconnects before the first. */
-static const struct replay_request empty_cursor = {.kind = REPLAY_AFTER};
-
 static bool reads_values(const struct reader_request *r)
 {
     return apis_count_latest(r->client->shard->options.config,
@@ -85,7 +81,6 @@ enum problem reader_find(const struct reader_request *r,
                 (begin->kind != REPLAY_LAST || begin->count > 0);
     enum problem problem =
         replay_find_scoped(shard, r->patterns, r->pattern_count, begin, ret);
-    bool missing = true; /* the log knows only the beginning of one channel */
 
     /* The index can count a channel's events, but not those that match. */
     if (problem == PROBLEM_NONE && past && begin->kind == REPLAY_LAST &&
@@ -97,14 +92,8 @@ enum problem reader_find(const struct reader_request *r,
         !(r->options->until_end || begin->complete) || reads_values(r)) {
         return problem;
     }
-    if (r->pattern_count == 1 && !r->patterns->wildcard) {
-        problem = reader_beginning_is_missing(
-            shard, r->patterns, begin, ret->stored_place, &missing);
-    }
-    return problem != PROBLEM_NONE || !missing
-               ? problem
-               : replay_find_scoped(
-                     shard, r->patterns, r->pattern_count, &empty_cursor, ret);
+    return reader_beginning_check(
+        shard, r->patterns, r->pattern_count, begin, ret);
 }
 
 /* Runs once for each reader, when its start is known. */
@@ -178,24 +167,23 @@ enum problem reader_open(struct reader_request *r, struct replay_start *start)
 {
     struct client *c = r->client;
     struct presence *presence = NULL;
-    enum problem problem = PROBLEM_NONE;
+    enum problem problem = !r->format->live
+                               ? PROBLEM_NONE
+                               : presence_enter(c,
+                                                r->grants[r->pattern_count - 1],
+                                                r->patterns,
+                                                r->pattern_count,
+                                                r->presence,
+                                                &presence);
     struct resume_claim claim;
     struct subscription *s;
     struct vector before;
 
-    /* What was noted for this client is older than the subscription. */
-    delivery_render(c);
-    if (r->format->live) {
-        problem = presence_enter(c,
-                                 r->grants[r->pattern_count - 1],
-                                 r->patterns,
-                                 r->pattern_count,
-                                 r->presence,
-                                 &presence);
-    }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
+    /* What was noted for this client is older than the subscription. */
+    delivery_render(c);
     s = subscribe(r, start);
     presence_attach(s, presence);
     access_admit(s, r->grants, r->msg, r->accept(r, s));
@@ -232,28 +220,23 @@ bool reader_found(struct subscription *s, const struct replay_page *page)
     enum problem problem = PROBLEM_NONE;
     struct channel_name channel;
     struct replay_start start;
-    bool missing = false;
 
+    start.first = false; /* until the check replaces it */
+    start.stored_place = s->replay->stored_place;
     if (page->exhausted && s->until_end) {
         subscription_pattern(s, &channel);
-        problem = reader_beginning_is_missing(
-            shard, &channel, &all, s->replay->stored_place, &missing);
-    }
-    if (problem == PROBLEM_NONE && !missing) {
-        started(s, &page->at, &page->snapshot);
-        return true;
-    }
-    if (problem == PROBLEM_NONE) {
-        problem = replay_find_scoped(shard, &channel, 1, &empty_cursor, &start);
+        problem = reader_beginning_check(shard, &channel, 1, &all, &start);
     }
     if (problem != PROBLEM_NONE) {
         s->format->end(s, shard->now, problem);
-        return false;
+    } else if (start.first) {
+        start.tells_live = s->replay->tells_live;
+        started(s, &start.at, &start.snapshot);
+        replay_begin(s, &start);
+    } else {
+        started(s, &page->at, &page->snapshot);
     }
-    start.tells_live = s->replay->tells_live;
-    started(s, &start.at, &start.snapshot);
-    replay_begin(s, &start);
-    return false;
+    return problem == PROBLEM_NONE && !start.first;
 }
 
 void reader_cancel(struct subscription *s)

@@ -53,26 +53,40 @@ static bool lacks_beginning(const struct shard *shard,
                                      first_ms - start->unread_ms <= pause_ms));
 }
 
-enum problem reader_beginning_is_missing(struct shard *shard,
-                                         const struct channel_name *channel,
-                                         const struct replay_request *request,
-                                         uint64_t last_place,
-                                         bool *ret)
+static int ask_log(struct shard *shard,
+                   const struct channel_name *channel,
+                   uint64_t last_place,
+                   struct channel_start *ret)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
     struct scope *scope =
         scope_get(&shard->fanout->scopes, shard->options.config, channel, 1);
-    struct bytes name = channel_name_view(channel);
-    struct channel_start start;
     struct vector origins;
 
     (void)lookup->vector(lookup->context, &origins);
     scope_narrow(scope, &origins, &origins, &origins);
     scope_unref(scope);
-    if (lookup->start(lookup->context, name, last_place, &origins, &start) !=
-        0) {
-        return PROBLEM_STORAGE_READ;
+    return lookup->start(
+        lookup->context, channel_name_view(channel), last_place, &origins, ret);
+}
+
+/* The log knows only the beginning of a single channel. */
+enum problem reader_beginning_check(struct shard *shard,
+                                    const struct channel_name *patterns,
+                                    size_t pattern_count,
+                                    const struct replay_request *request,
+                                    struct replay_start *start)
+{
+    static const struct replay_request empty = {.kind = REPLAY_AFTER};
+    struct channel_start first;
+
+    if (pattern_count == 1 && !patterns->wildcard) {
+        if (ask_log(shard, patterns, start->stored_place, &first) != 0) {
+            return PROBLEM_STORAGE_READ;
+        }
+        if (!lacks_beginning(shard, patterns, request, &first)) {
+            return PROBLEM_NONE;
+        }
     }
-    *ret = lacks_beginning(shard, channel, request, &start);
-    return PROBLEM_NONE;
+    return replay_find_scoped(shard, patterns, pattern_count, &empty, start);
 }

@@ -10,17 +10,16 @@
 #ifndef NODE_READER_READER_BEGINNING_H
 #define NODE_READER_READER_BEGINNING_H
 
-#include "proto/appsync/channel_name.h"
-#include "proto/appsync/replay_request.h"
+#include "src/node/replay/replay_find.h"
 
-struct shard;
-
-/* Whether `request` reaches back to events that are or may be missing, in the
- * log up to `last_place`. PROBLEM_STORAGE_READ: the log cannot be read. */
-enum problem reader_beginning_is_missing(struct shard *shard,
-                                         const struct channel_name *channel,
-                                         const struct replay_request *request,
-                                         uint64_t last_place,
-                                         bool *ret);
+/* If `request` reaches back to events that are or may be missing, replace
+ * `start` by the start after the empty cursor. The reader then gets the gaps
+ * that any cursor would get, also if it reconnects before the first of them.
+ * The errors are those of replay_find_scoped(). */
+enum problem reader_beginning_check(struct shard *shard,
+                                    const struct channel_name *patterns,
+                                    size_t pattern_count,
+                                    const struct replay_request *request,
+                                    struct replay_start *start);
 
 #endif

@@ -98,19 +98,12 @@ static const struct lease_further *accept(const struct reader_request *r,
     return NULL;
 }
 
-static enum problem begin(struct reader_request *r,
-                          const struct authorization *auth)
+static enum problem begin(struct reader_request *r)
 {
-    struct replay_request own;
     struct replay_start start;
-    enum problem problem;
+    enum problem problem = reader_find(r, &start);
 
-    r->begin = first_events(auth, r->msg, r->patterns, &own);
-    r->resumes = r->format->cursors ? NULL : auth;
-    problem = reader_find(r, &start);
-    problem = problem != PROBLEM_NONE ? problem : reader_open(r, &start);
-    r->begin = NULL;
-    return problem;
+    return problem != PROBLEM_NONE ? problem : reader_open(r, &start);
 }
 
 static bool is_for(const struct subscription *s, struct bytes channel)
@@ -265,6 +258,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     struct subscription *s = find_subscription(c, msg->id);
     struct authorization auth;
     struct channel_name pattern;
+    struct replay_request own;
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
     CLEANUP(reader_request_done)
@@ -300,6 +294,8 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         if (refuses(&request)) {
             return PROBLEM_NONE;
         }
+        request.begin = first_events(&auth, msg, &pattern, &own);
+        request.resumes = request.format->cursors ? NULL : &auth;
         problem = admit(&request, s);
     }
     if (problem == PROBLEM_NONE) {
@@ -307,8 +303,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         if (problem != PROBLEM_NONE) {
             return problem; /* likewise */
         }
-        problem =
-            s != NULL ? renew(s, auth.grant, msg) : begin(&request, &auth);
+        problem = s != NULL ? renew(s, auth.grant, msg) : begin(&request);
     }
     if (problem != PROBLEM_NONE) {
         (void)client_record_refusal(
