@@ -106,6 +106,8 @@ static void stream_begin(struct sim_client *c)
 static void stream_take_message(struct sim_client *c, struct bytes text)
 {
     struct sim_subscription *s = c->requests[0].subscription;
+    const struct sim_condition *conditions = s->view->filter.conditions;
+    bool filters = conditions[0].values != 0 || conditions[1].values != 0;
     struct bytes rest = text;
     struct bytes before;
     struct bytes id;
@@ -115,8 +117,10 @@ static void stream_take_message(struct sim_client *c, struct bytes text)
         take_refusal(c, s, text);
     } else if (!message_split(&rest, "id: ", &before) ||
                !bytes_split(&rest, '\n', &id) ||
-               s->view->on != (rest.len > 0)) {
+               (s->view->on ? rest.len == 0 && !filters : rest.len > 0)) {
         sim_client_wrong(c, "what is that", text);
+    } else if (rest.len == 0 && s->view->on) { /* a filter implies progress */
+        sim_client_given(c, s, &(struct message){.next = id});
     } else if (rest.len == 0) {
         sim_client_subscribed(c, s, id);
     } else {

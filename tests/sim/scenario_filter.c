@@ -12,14 +12,17 @@ static bool has_all(const struct sim_client *c)
     return view->on && view_lacks(view) == 0;
 }
 
-/* Readers at one position share a page if they ask in the same turn of a shard.
- * Random runs seldom have that, so all readers here replay at once. */
-SCENARIO(readers_with_different_filters_share_no_page,
+/* Readers share a read if they ask in the same turn of a shard. Random runs
+ * seldom have that, so all readers here replay at once. With `last`, each must
+ * first search for its own start. */
+SCENARIO(readers_with_different_filters_get_their_own_events,
          .nodes = 1,
          .with = FAULTS_BIT(FILTERS))
 {
     static const struct sim_begin all = {.view = VIEW_PAST,
                                          .member = "\"replay\":{\"all\":true}"};
+    static const struct sim_begin last = {.view = VIEW_PAST,
+                                          .member = "\"replay\":{\"last\":99}"};
     struct sim_client *clients = sim->clients.clients;
     struct sim_client *publisher = scenario_client(sim, 0, 0);
 
@@ -33,7 +36,7 @@ SCENARIO(readers_with_different_filters_share_no_page,
             view_new(s->view, "/quorum/*", VIEW_PAST);
             s->view->filter = (struct sim_filter){
                 .conditions[0] = {.values = (uint8_t)i, .negated = i % 2 == 0}};
-            s->begin = &all;
+            s->begin = round % 2 == 0 ? &all : &last;
             s->cursor_len = 0;
             clients[i].next_ms = 0;
             clients[i].held = false;
