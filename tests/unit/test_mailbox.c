@@ -226,7 +226,7 @@ static bool offer(struct reader *r, uintptr_t number)
     return mailbox_offer(&r->mailbox, &mail);
 }
 
-TAP_CASE(an_offer_is_made_only_while_the_loop_rests_and_no_mail_waits)
+TAP_CASE(an_offer_is_made_only_while_the_state_is_lent_and_no_mail_waits)
 {
     const struct mail *mail;
     struct reader r;
@@ -234,14 +234,14 @@ TAP_CASE(an_offer_is_made_only_while_the_loop_rests_and_no_mail_waits)
     reader_init(&r, 2);
     r.mailbox.on_offer = on_offer;
     tap_check(!offer(&r, 1));
-    mailbox_rest(&r.mailbox);
+    mailbox_lend(&r.mailbox);
     tap_check(!offer(&r, 2));
     tap_check(offer(&r, 3));
     uv_run(&r.loop, UV_RUN_NOWAIT);
     tap_equal(r.wakes, 0);
     mailbox_resume(&r.mailbox);
     tap_check(!offer(&r, 5));
-    mailbox_rest(&r.mailbox);
+    mailbox_lend(&r.mailbox);
     post(&r, 6);
     tap_check(!offer(&r, 7));
     tap_equal(mailbox_take(&r.mailbox, &mail), 1);
@@ -271,7 +271,7 @@ TAP_CASE(offers_and_mail_of_another_thread_keep_their_order)
     r.mailbox.on_offer = on_offer;
     tap_equal(pthread_create(&thread, NULL, offer_letters, &r), 0);
     while (r.count < LETTERS) {
-        mailbox_rest(&r.mailbox);
+        mailbox_lend(&r.mailbox);
         uv_run(&r.loop, UV_RUN_ONCE);
         mailbox_resume(&r.mailbox);
     }

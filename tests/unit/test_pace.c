@@ -229,7 +229,7 @@ TAP_CASE(a_queued_publish_keeps_its_place_while_its_authorizer_is_slow)
     auth_world_done(&a);
 }
 
-TAP_CASE(parked_publishes_return_ahead_of_one_that_waits_for_a_rate)
+TAP_CASE(detained_publishes_return_ahead_of_one_that_waits_for_a_rate)
 {
     struct shard_peer *p;
     struct auth_world a;
@@ -249,7 +249,7 @@ TAP_CASE(parked_publishes_return_ahead_of_one_that_waits_for_a_rate)
     publish_numbers(p, 4, 5);
     shard_world_settle(a.w);
     has_numbers(a.w, 1);
-    tap_check(p->client->resting);
+    tap_check(p->client->delayed);
     pending_check(p->client);
 
     list_init(&calls);

@@ -185,29 +185,29 @@ TAP_CASE(nothing_is_read_for_who_wants_nothing_until_he_asks)
     end_both();
 }
 
-static void park_theirs(const char *input)
+static void shelve_theirs(const char *input)
 {
-    theirs.stream.parked = theirs.deaf = true;
+    theirs.stream.shelved = theirs.deaf = true;
     (void)stream_send(&ours.stream, bytes_text(input));
     turn_a_few_times();
 }
 
-static void unpark_theirs(void)
+static void unshelve_theirs(void)
 {
-    theirs.stream.parked = theirs.deaf = false;
+    theirs.stream.shelved = theirs.deaf = false;
     stream_read_now(&theirs.stream);
 }
 
-TAP_CASE(a_parked_stream_stays_in_the_poller)
+TAP_CASE(a_shelved_stream_stays_in_the_poller)
 {
     unsigned before;
 
     begin();
     before = theirs.stream.entry.events;
-    park_theirs("a");
+    shelve_theirs("a");
     tap_check(!theirs.arrived);
     tap_equal(theirs.stream.entry.events, before);
-    unpark_theirs();
+    unshelve_theirs();
     tap_equal(theirs.stream.entry.events, before);
     theirs.arrived = false;
     (void)stream_send(&ours.stream, bytes_text("b"));
@@ -216,13 +216,13 @@ TAP_CASE(a_parked_stream_stays_in_the_poller)
     end_both();
 }
 
-TAP_CASE(an_end_that_came_while_it_was_parked_is_reported)
+TAP_CASE(an_end_that_came_while_it_was_shelved_is_reported)
 {
     begin();
-    park_theirs("last words");
+    shelve_theirs("last words");
     stream_shut(&ours.stream);
     turn_a_few_times();
-    unpark_theirs();
+    unshelve_theirs();
     tap_check(peer_await(&loop, &theirs.ended));
     tap_equal_text(buffer_view(&theirs.received), "last words");
     end_both();
@@ -299,13 +299,13 @@ TAP_CASE(what_came_before_a_reset_is_read_first)
     end_both();
 }
 
-TAP_CASE(what_a_parked_stream_got_before_a_reset_is_read_first)
+TAP_CASE(what_a_shelved_stream_got_before_a_reset_is_read_first)
 {
     begin();
-    park_theirs("last words");
+    shelve_theirs("last words");
     reset(&ours);
     turn_a_few_times();
-    unpark_theirs();
+    unshelve_theirs();
     tap_check(peer_await(&loop, &theirs.ended));
     tap_equal_text(buffer_view(&theirs.received), "last words");
     end_both();

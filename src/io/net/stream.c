@@ -27,14 +27,14 @@ static bool awaits_room(const struct stream *s)
 }
 
 /* An accepted stream is polled by edges, so it need not leave the poller while
- * it is parked. That ends for good as soon as input could go unreported. */
+ * it is shelved. That ends for good as soon as input could go unreported. */
 static void set_poll(struct stream *s)
 {
     bool read = s->reading && !s->connecting && !s->peer_done;
     unsigned events =
         (read ? POLLER_READ : 0U) | (awaits_room(s) ? POLLER_WRITE : 0U);
 
-    if (events != (s->parked ? 0 : POLLER_READ)) {
+    if (events != (s->shelved ? 0 : POLLER_READ)) {
         s->edge = false;
     }
     events = s->dead ? 0 : s->edge ? POLLER_READ | POLLER_EDGE : events;
@@ -299,7 +299,7 @@ static void read_on(struct stream *s, bool broken)
 static void on_ready(struct poller_entry *e, unsigned events)
 {
     struct stream *s = list_entry(e, struct stream, entry);
-    /* A parked stream learns of an error after its input has been read. */
+    /* A shelved stream learns of an error after its input has been read. */
     bool broken = events == POLLER_ERROR && (s->reading || !s->edge);
 
     if (events != POLLER_READ) {

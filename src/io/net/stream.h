@@ -43,7 +43,7 @@ struct stream_events {
 
     /* Whether to read on, asked when there is something to read. Once false,
      * nothing is read until stream_read(). NULL: always. An owner that sets
-     * `parked` first saves two system calls, and must call stream_read_now()
+     * `shelved` first saves two system calls, and must call stream_read_now()
      * when it clears that. */
     bool (*wants_read)(struct stream *s);
 
@@ -76,7 +76,7 @@ struct stream {
     bool peer_done : 1;
     bool dead : 1; /* `ended` has said so */
     bool closed : 1;
-    bool parked : 1;  /* the owner's: it waits to be read */
+    bool shelved : 1; /* the owner's: it waits to be read */
     bool begun : 1;   /* the owner's: it has been read */
     bool surplus : 1; /* the owner's: it is over the connection limit */
 };

@@ -94,7 +94,7 @@ bool mailbox_offer(struct mailbox *m, const struct mail *mail)
 
     pthread_mutex_lock(&m->mutex);
     done = m->waiting_count == 0 &&
-           atomic_load_explicit(&m->resting, memory_order_acquire) &&
+           atomic_load_explicit(&m->lent, memory_order_acquire) &&
            m->on_offer(m->context, mail);
     pthread_mutex_unlock(&m->mutex);
     return done;
@@ -107,7 +107,7 @@ size_t mailbox_take(struct mailbox *m, const struct mail **ret)
     size_t count;
 
     pthread_mutex_lock(&m->mutex);
-    atomic_store_explicit(&m->resting, false, memory_order_relaxed);
+    atomic_store_explicit(&m->lent, false, memory_order_relaxed);
     atomic_store_explicit(&m->urgent, false, memory_order_relaxed);
     count = m->waiting_count;
     m->taken = m->waiting;

@@ -70,9 +70,9 @@ struct mailbox {
     void (*on_mail)(void *context);
     void *context;
 
-    /* See mailbox_offer(). Set it before the first mailbox_rest(). */
+    /* See mailbox_offer(). Set it before the first mailbox_lend(). */
     bool (*on_offer)(void *context, const struct mail *mail);
-    atomic_bool resting;
+    atomic_bool lent;
     atomic_bool urgent; /* see mailbox_post_urgent() */
 };
 
@@ -108,27 +108,27 @@ void mailbox_post_urgent(struct mailbox *m, const struct mail *mail);
  * on. */
 size_t mailbox_take(struct mailbox *m, const struct mail **ret);
 
-/* A resting loop lends its state to other threads, so that they can do a small
- * job for it instead of waking it. Between mailbox_rest() and the next
+/* An idle loop lends its state to other threads, so that they can do a small
+ * job for it instead of waking it. Between mailbox_lend() and the next
  * mailbox_resume() or mailbox_take(), the loop must not touch what `on_offer`
  * uses. Both are for the loop's thread. */
-static inline void mailbox_rest(struct mailbox *m)
+static inline void mailbox_lend(struct mailbox *m)
 {
-    atomic_store_explicit(&m->resting, true, memory_order_release);
+    atomic_store_explicit(&m->lent, true, memory_order_release);
 }
 
 static inline void mailbox_resume(struct mailbox *m)
 {
-    if (atomic_load_explicit(&m->resting, memory_order_relaxed)) {
+    if (atomic_load_explicit(&m->lent, memory_order_relaxed)) {
         pthread_mutex_lock(&m->mutex);
-        atomic_store_explicit(&m->resting, false, memory_order_relaxed);
+        atomic_store_explicit(&m->lent, false, memory_order_relaxed);
         pthread_mutex_unlock(&m->mutex);
     }
 }
 
-/* From any thread. If the loop rests and no earlier mail waits, run `on_offer`
- * in this thread, under the mutex. Returns true if that handled the mail;
- * otherwise post it. Either way, its content is still the caller's. */
+/* From any thread. If the state is lent and no earlier mail waits, run
+ * `on_offer` in this thread, under the mutex. Returns true if that handled the
+ * mail; otherwise post it. Either way, its content is still the caller's. */
 bool mailbox_offer(struct mailbox *m, const struct mail *mail);
 
 #endif

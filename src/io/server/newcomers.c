@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Three queues of parked sockets, and a table of the backends' addresses. */
+/* Three queues of shelved sockets, and a table of the backends' addresses. */
 #include "src/io/server/newcomers.h"
 
 #include "base/hash.h"
@@ -71,37 +71,37 @@ static void enqueue(struct newcomers *all, struct socket *s)
                                       : known         ? NEWCOMERS_BACKEND
                                                       : NEWCOMERS_STRANGER];
 
-    s->stream.parked = true;
+    s->stream.shelved = true;
     list_remove(&s->watch_node);
     list_push_back(queue, &s->watch_node);
 }
 
 /* A proxy's preface is read at once, because it has the address. */
-bool newcomers_park(struct newcomers *all, struct socket *s)
+bool newcomers_shelve(struct newcomers *all, struct socket *s)
 {
     struct stream *stream = &s->stream;
 
-    if (!stream->parked && !all->reading &&
+    if (!stream->shelved && !all->reading &&
         (shakes_hands(stream) || shard_is_newcomer(s->client)) &&
         (newcomers_wait(all) || poller_is_behind(&stream->entry))) {
         enqueue(all, s);
     }
-    if (!stream->parked && stream->preface_min == 0) {
+    if (!stream->shelved && stream->preface_min == 0) {
         stream->begun = true;
     }
-    return stream->parked;
+    return stream->shelved;
 }
 
-static void unpark(struct newcomers *all, struct socket *s)
+static void unshelve(struct newcomers *all, struct socket *s)
 {
-    s->stream.parked = false;
+    s->stream.shelved = false;
     socket_watch_add(all->watch, s);
     stream_read_now(&s->stream);
 }
 
 /* The newest and the oldest handshake take turns. So a backend that comes after
  * a crowd does not wait for it, and nobody waits for all who come later. */
-static struct list *next_parked(struct newcomers *all)
+static struct list *next_shelved(struct newcomers *all)
 {
     unsigned read = all->round++;
     size_t index = smaller(read % ROUND_READS, NEWCOMERS_BEGUN);
@@ -129,10 +129,10 @@ void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms)
     }
     all->reading = true;
     while (newcomers_wait(all)) {
-        struct list *node = next_parked(all);
+        struct list *node = next_shelved(all);
 
         if (node != NULL) {
-            unpark(all, list_entry(node, struct socket, watch_node));
+            unshelve(all, list_entry(node, struct socket, watch_node));
             if (clock_now().mono_ms >= until_ms) {
                 break;
             }
@@ -156,7 +156,7 @@ void newcomers_read_publishers(struct newcomers *all)
     }
     list_each_safe(node, &all->queues[NEWCOMERS_BEGUN])
     {
-        unpark(all, list_entry(node, struct socket, watch_node));
+        unshelve(all, list_entry(node, struct socket, watch_node));
     }
     all->reading = false;
 }

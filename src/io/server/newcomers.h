@@ -3,7 +3,7 @@
  *
  * A *newcomer* is a connection whose input no user is waiting for yet: a TLS
  * handshake, or a WebSocket that has neither subscribed nor published. While
- * the loop is behind (poller_is_behind()), it *parks* newcomers instead of
+ * the loop is behind (poller_is_behind()), it *shelves* newcomers instead of
  * reading them, and their input stays with the kernel. It reads them at the end
  * of the turn, for a limited time.
  *
@@ -13,7 +13,7 @@
  * its own queue if its address has published before. That does not help a
  * backend that shares its address with the users.
  *
- * A parked socket is in its queue instead of the loop's socket_watch. */
+ * A shelved socket is in its queue instead of the loop's socket_watch. */
 #ifndef IO_SERVER_NEWCOMERS_H
 #define IO_SERVER_NEWCOMERS_H
 
@@ -30,7 +30,7 @@ struct newcomers {
     struct list queues[NEWCOMERS_QUEUES]; /* sockets, by `watch_node` */
     struct socket_watch *watch;           /* where they return to */
     unsigned round;                       /* selects the next queue */
-    bool reading; /* this module is reading sockets, so it parks none */
+    bool reading; /* this module is reading sockets, so it shelves none */
 };
 
 void newcomers_init(struct newcomers *all, struct socket_watch *watch);
@@ -38,16 +38,16 @@ void newcomers_init(struct newcomers *all, struct socket_watch *watch);
 /* Return all sockets to the watch without reading them. */
 void newcomers_done(struct newcomers *all);
 
-/* Whether any socket is parked. */
+/* Whether any socket is shelved. */
 bool newcomers_wait(const struct newcomers *all);
 
-/* The socket has input. True: it is parked, and must not be read now. */
-bool newcomers_park(struct newcomers *all, struct socket *s);
+/* The socket has input. True: it is shelved, and must not be read now. */
+bool newcomers_shelve(struct newcomers *all, struct socket *s);
 
 /* Call it after a TLS socket's input, to learn the addresses of backends. */
 void newcomers_note(const struct socket *s);
 
-/* Read parked sockets, at the end of a turn that began at `began_ms`. */
+/* Read shelved sockets, at the end of a turn that began at `began_ms`. */
 void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms);
 
 /* Before a drain, read each socket that may have sent a publish and has no

@@ -116,7 +116,7 @@ static bool wants_read(struct stream *s)
 {
     struct shard_loop *loop = stream_loop(s)->data;
 
-    return !newcomers_park(&loop->newcomers, socket_of(s)) &&
+    return !newcomers_shelve(&loop->newcomers, socket_of(s)) &&
            shard_wants_read(socket_of(s)->client);
 }
 
@@ -262,7 +262,7 @@ static void on_turn_end(uv_prepare_t *handle)
         metrics_took(&loop->options.shard.metrics->deliver_ms,
                      loop->turn_ended_ms - safe_ms);
     }
-    mailbox_rest(&loop->mailbox);
+    mailbox_lend(&loop->mailbox);
 }
 
 /* Runs in the log thread, between two turns of this loop. */

@@ -368,7 +368,7 @@ static void leave(struct client *client, struct moment now)
 
 static void on_timer(struct client *client, struct moment now)
 {
-    if (client->resting) {
+    if (client->delayed) {
         pending_wake(client);
     } else {
         history_timeout(client, now);

@@ -401,7 +401,7 @@ static void raw_step(struct client *c, struct bytes none)
     } else if (e->awaited == 0) {
         /* Nothing else slows down a sender whose channels all fail, and behind
          * a proxy its connections do not yield (receive.h). */
-        pending_rest(c, none, 1 + (e->next - first) / 2);
+        pending_delay(c, none, 1 + (e->next - first) / 2);
     }
 }
 

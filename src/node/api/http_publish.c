@@ -78,7 +78,7 @@ static enum problem submit(struct client *c,
         enum problem cause = problem;
 
         problem = delay_or_refuse(c, cause);
-        if (c->resting) {
+        if (c->delayed) {
             pace_report(c, auth->grant, name, cause);
         }
     }

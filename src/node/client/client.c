@@ -84,7 +84,7 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->read_node);
         list_init(&c->rare->queue.requests);
         list_init(&c->rare->queue.publishes);
-        list_init(&c->rare->queue.parked);
+        list_init(&c->rare->queue.detained);
         heap_node_init(&c->rare->delay_node);
     }
     return c->rare;
@@ -94,7 +94,7 @@ static void free_rare(struct client_rare *rare)
 {
     if (rare != NULL) {
         check(list_empty(&rare->queue.requests));
-        check(list_empty(&rare->queue.parked));
+        check(list_empty(&rare->queue.detained));
         check(list_empty(&rare->queue.publishes));
         list_remove(&rare->write_node);
         list_remove(&rare->close_node);
@@ -478,7 +478,8 @@ bool client_wants_read(const struct client *c)
                (client_publish_bytes(c) <= CLIENT_WINDOW_BYTES ||
                 (c->rare->queue.publishes.next ==
                      c->rare->queue.publishes.prev &&
-                 c->rare->queue.parked.next == c->rare->queue.parked.prev)) &&
+                 c->rare->queue.detained.next ==
+                     c->rare->queue.detained.prev)) &&
                (c->windowed || c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */

@@ -86,7 +86,8 @@ enum __attribute__((packed)) client_count {
  * only pending.c changes this. The lists hold struct pending_entry. */
 struct pending_queue {
     struct list requests; /* wait for a decision, or behind one that does */
-    struct list parked; /* publishes that wait for a subscribe in `requests` */
+    struct list
+        detained; /* publishes that wait for a subscribe in `requests` */
     struct list publishes; /* the other publishes; the first starts next */
     struct pending_request *running; /* the one of `requests` that runs now */
     size_t request_bytes; /* of `requests`, for CLIENT_PENDING_BYTES */
@@ -173,7 +174,7 @@ struct client {
     bool has_published : 1;
     bool paced : 1;          /* asked for pacing (pace.h) */
     bool windowed : 1;       /* and for a publish window */
-    bool resting : 1;        /* its publishes wait for its timer: pending.h */
+    bool delayed : 1;        /* its publishes wait for its timer: pending.h */
     bool secure : 1;         /* it speaks TLS */
     bool at_admin : 1;       /* it has come to admin.listen */
     bool shares_host : 1;    /* names no API, at the host of api_choice.h */

@@ -31,7 +31,7 @@ enum problem pace_delay(struct client *client,
     if (client->delays < PACE_DELAYS_MAX) {
         client->delays++;
     }
-    pending_rest(
+    pending_delay(
         client,
         message,
         smaller((uint64_t)client->delays * DELAY_STEP_MS, DELAY_MS_MAX));

@@ -26,8 +26,8 @@ struct grant;
 #define PACE_DELAYS_MAX 60
 
 /* Delay an authorized publish that met `problem`, if waiting can resolve that.
- * Then `message` is given to pending_rest(), and the result is PROBLEM_PENDING.
- * Otherwise the result is `problem`. */
+ * Then `message` is given to pending_delay(), and the result is
+ * PROBLEM_PENDING. Otherwise the result is `problem`. */
 enum problem pace_delay(struct client *client,
                         enum problem problem,
                         struct bytes message);

@@ -91,7 +91,7 @@ static void run_next_publish(struct client *c)
  * postponed message must not find the client paused by a queued publish. */
 static bool may_publish(const struct client *c)
 {
-    return c->state == CLIENT_WS_OPEN && !c->resting && !c->held &&
+    return c->state == CLIENT_WS_OPEN && !c->delayed && !c->held &&
            !c->leaving && !c->ws.postponed && !c->waiting &&
            c->publishes_in_flight < shard_in_flight_max(c);
 }
@@ -105,17 +105,19 @@ bool pending_enqueue(struct client *c, struct bytes message)
     return true;
 }
 
-void pending_rest(struct client *c, struct bytes message, uint64_t wait_ms)
+void pending_delay(struct client *c, struct bytes message, uint64_t wait_ms)
 {
     add_publish(c, client_rare(c)->queue.publishes.next, message);
-    c->resting = true;
+    c->delayed = true;
     if (!c->windowed) {
         block_connection(c);
     }
     client_timer_start(c, c->shard->now.mono_ms + wait_ms);
 }
 
-bool pending_park(struct client *c, struct bytes channel, struct bytes message)
+bool pending_detain(struct client *c,
+                    struct bytes channel,
+                    struct bytes message)
 {
     list_each(node, &c->rare->queue.requests)
     {
@@ -123,8 +125,8 @@ bool pending_park(struct client *c, struct bytes channel, struct bytes message)
 
         if (p->channel.len > 0 &&
             channel_name_covers(channel_name_view(&p->channel), channel)) {
-            p->has_parked = true;
-            add_publish(c, &c->rare->queue.parked, message);
+            p->has_detained = true;
+            add_publish(c, &c->rare->queue.detained, message);
             return true;
         }
     }
@@ -140,8 +142,8 @@ void pending_advance(struct client *c)
 
 void pending_wake(struct client *c)
 {
-    check(c->resting);
-    c->resting = false;
+    check(c->delayed);
+    c->delayed = false;
     if (c->windowed) {
         pending_advance(c);
     } else {
@@ -196,9 +198,9 @@ static void release(struct pending_request *p)
     if (p->client != NULL) {
         struct pending_queue *q = &p->client->rare->queue;
 
-        if (p->has_parked) {
+        if (p->has_detained) {
             /* They go to the front, ahead of later ones of their channels. */
-            list_splice_back(q->publishes.next, &q->parked);
+            list_splice_back(q->publishes.next, &q->detained);
         }
         q->request_bytes -= weight_of(p);
         p->client = NULL;
@@ -317,7 +319,7 @@ void pending_drop_publishes(struct client *c)
     if (c->rare != NULL) {
         struct pending_queue *q = &c->rare->queue;
 
-        list_splice_back(&q->publishes, &q->parked);
+        list_splice_back(&q->publishes, &q->detained);
         while (!list_empty(&q->publishes)) {
             free(pop_publish(q));
         }
@@ -337,7 +339,7 @@ void pending_check(const struct client *c)
 {
     const struct pending_queue *q = &c->rare->queue;
     size_t bytes = 0;
-    bool has_parked = false;
+    bool has_detained = false;
 
     /* Nothing is left in `requests` that could run. */
     list_each(node, &q->requests)
@@ -345,17 +347,18 @@ void pending_check(const struct client *c)
         const struct pending_request *p = request_of(node);
 
         check(p->client == c && (p->waits || p->call.awaited == 0));
-        check(p->blocks ? p->waits && c->waiting && !p->has_parked
+        check(p->blocks ? p->waits && c->waiting && !p->has_detained
                         : p->waits != has_earlier(c, node, p->id));
         bytes += weight_of(p);
-        has_parked |= p->has_parked;
+        has_detained |= p->has_detained;
     }
     check(bytes == q->request_bytes && q->running == NULL);
 
     /* Each reason has its cause, and a close waits behind the publishes. */
-    check(has_parked || list_empty(&q->parked));
-    check(!c->resting || c->state == CLIENT_CLOSING || has_publishes(c));
-    check(!c->resting || c->windowed || c->waiting);
+    check(has_detained || list_empty(&q->detained));
+    check(!c->delayed || c->state == CLIENT_CLOSING || has_publishes(c));
+    check(!c->delayed || c->windowed || c->waiting);
     check(q->publish_bytes == 0 || c->ws.defers_close);
-    check(q->publish_bytes == 0 || has_publishes(c) || !list_empty(&q->parked));
+    check(q->publish_bytes == 0 || has_publishes(c) ||
+          !list_empty(&q->detained));
 }

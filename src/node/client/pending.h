@@ -15,7 +15,7 @@
  *                with its id
  *   publish or   a decision           the connection           requests
  *   any other
- *   publish      a subscribe          its channel              parked
+ *   publish      a subscribe          its channel              detained
  *   publish      its turn             all publishes            publishes
  *   publish      the timer            all publishes; without   publishes
  *                                     a window, the connection
@@ -70,8 +70,8 @@ struct pending_request {
     struct client *client; /* NULL: it has gone */
     bool waits;  /* for a decision; otherwise it runs, or waits for its id */
     bool blocks; /* the connection; otherwise only `id` and `channel` */
-    bool has_parked; /* a publish was parked because of it */
-    uint8_t pauses;  /* these three are the client's while it runs */
+    bool has_detained; /* a publish was detained because of it */
+    uint8_t pauses;    /* these three are the client's while it runs */
     uint32_t verdicts;
     uint32_t key_fetch;
     uint32_t charged_user; /* whose share of the budget it uses */
@@ -106,27 +106,29 @@ bool pending_follow(struct client *c,
                     struct bytes id,
                     const struct client_msg *msg);
 
-/* Park the current publish if a waiting subscribe covers `channel`, because
+/* Detain the current publish if a waiting subscribe covers `channel`, because
  * that subscription may be meant to see the event or a reply. Returns whether
- * it did. When such a subscribe ends, all parked publishes return to the front
- * of `publishes` in their order. The client must have a `rare`. */
-bool pending_park(struct client *c, struct bytes channel, struct bytes message);
+ * it did. When such a subscribe ends, all detained publishes return to the
+ * front of `publishes` in their order. The client must have a `rare`. */
+bool pending_detain(struct client *c,
+                    struct bytes channel,
+                    struct bytes message);
 
 /* Queue a WebSocket's new publish until its turn. Returns false, and queues
  * nothing, if it can start now. */
 bool pending_enqueue(struct client *c, struct bytes message);
 
 /* Put the current publish at the front of `publishes`, and start none for
- * `wait_ms`. Meanwhile the client is `resting`, and its timer belongs to the
+ * `wait_ms`. Meanwhile the client is `delayed`, and its timer belongs to the
  * queue: its protocol must call pending_wake() when the timer fires. */
-void pending_rest(struct client *c, struct bytes message, uint64_t wait_ms);
+void pending_delay(struct client *c, struct bytes message, uint64_t wait_ms);
 
 /* The decision for `p` has come. Run it, and then the requests that only waited
  * for it. This may free `p`. Publishes are left to pending_advance(), so that
  * they keep their order if several decisions come in one step of the shard. */
 void pending_continue(struct pending_request *p);
 
-/* The timer of a `resting` client has fired: try its next publish. */
+/* The timer of a `delayed` client has fired: try its next publish. */
 void pending_wake(struct client *c);
 
 /* Start the publishes that nothing blocks any more. The shard calls this at the

@@ -38,7 +38,7 @@ void ws_keepalive_isolation(struct client *c)
 void ws_keepalive_send(struct client *c, struct moment now)
 {
     send_ka(c);
-    if (!c->resting) {
+    if (!c->delayed) {
         shard_keepalive(c, now, progress_keepalive_ms(c, interval_ms(c)));
     }
 }
@@ -56,7 +56,7 @@ void ws_keepalive_hasten(struct client *c, struct moment now, uint64_t ms_max)
 {
     uint64_t ms = smaller(interval_ms(c), ms_max);
 
-    if (c->state == CLIENT_WS_OPEN && !c->resting &&
+    if (c->state == CLIENT_WS_OPEN && !c->delayed &&
         c->timer.due > now.mono_ms + ms) {
         shard_keepalive(c, now, ms);
     }
@@ -67,14 +67,14 @@ void ws_keepalive_timer(struct client *client, struct moment now)
     if (ws_end_after_outage(client, now)) {
         return;
     }
-    if (!client_has_backlog(client) && !client->resting) {
+    if (!client_has_backlog(client) && !client->delayed) {
         progress_send(client);
         ws_keepalive_send(client, now);
         return;
     }
     shard_keepalive(
         client, now, progress_keepalive_ms(client, interval_ms(client)));
-    if (client->resting) {
+    if (client->delayed) {
         pending_wake(client);
     }
 }

@@ -70,14 +70,14 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
         return client_record_channel(c, RIGHT_PUBLISH, msg->channel, problem);
     }
     if (client_request_bytes(c) > 0 &&
-        pending_park(c, channel_name_view(&name), msg->text)) {
+        pending_detain(c, channel_name_view(&name), msg->text)) {
         return PROBLEM_PENDING;
     }
     if (c->has_waiters) {
         uint64_t due_ms = delivery_pause_await(c, channel_name_view(&name));
 
         if (due_ms != 0) {
-            pending_rest(c, msg->text, due_ms - c->shard->now.mono_ms);
+            pending_delay(c, msg->text, due_ms - c->shard->now.mono_ms);
             return PROBLEM_PENDING;
         }
     }
