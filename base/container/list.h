@@ -39,6 +39,11 @@ static inline bool list_empty(const struct list *head)
     return head->next == head;
 }
 
+static inline bool list_has_several(const struct list *head)
+{
+    return head->next != head->prev;
+}
+
 static inline void list_push_back(struct list *head, struct list *node)
 {
     node->prev = head->prev;

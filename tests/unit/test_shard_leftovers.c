@@ -212,7 +212,7 @@ static void garbage(struct run *r, struct shard_peer *p)
 /* One of them does something. */
 static void act(struct run *r, struct shard_peer *p)
 {
-    bool websocket = p->client->websocket;
+    bool websocket = client_is_ws(p->client);
 
     switch (below(r, 14)) {
     case 0:

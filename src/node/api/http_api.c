@@ -215,7 +215,7 @@ static void judged(struct client *c, struct bytes message)
         count_refusal(c, found);
         http_answer_finish(
             c, now, problem, pending_words(c, problem), bytes_of(NULL, 0));
-    } else if ((c->state == CLIENT_STREAM || c->websocket) && c->peer_done) {
+    } else if ((c->state == CLIENT_STREAM || client_is_ws(c)) && c->peer_done) {
         client_abort(c);
     }
 }

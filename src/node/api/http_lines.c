@@ -4,6 +4,7 @@
  * The id of a publish is its line's number. */
 #include "src/node/api/http_lines.h"
 
+#include "base/check.h"
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "proto/appsync/answer.h"
@@ -55,7 +56,7 @@ static void close_errand(struct client *c)
     line_end_done(&e->end);
     line_request_done(&e->request);
     line_response_done(&e->response);
-    c->duplex = false;
+    c->transport = CLIENT_PLAIN;
     errand_end(c);
 }
 
@@ -518,7 +519,8 @@ enum problem http_lines(struct client *client, struct moment now)
     e->retry_ms = MOMENT_NEVER;
     line_request_init(&e->request, client, now);
     line_response_init(&e->response);
-    client->duplex = true;
+    check(client->transport == CLIENT_PLAIN);
+    client->transport = CLIENT_DUPLEX;
     line_end_init(
         &e->end, end, http_request_incoming(client->request)->kept.cap);
     client_wait_start(client, CLIENT_WAIT_IDLE, now);

@@ -51,7 +51,7 @@ enum problem api_choice_make(struct client *c)
     uint16_t api = apis_of_host(all, host);
 
     c->api = 0;
-    c->shares_host = c->unclaimed = false;
+    c->naming = CLIENT_API_NAMED;
     if (host.data != NULL && !apis_serve(all, host)) {
         return PROBLEM_HOST;
     }
@@ -62,14 +62,15 @@ enum problem api_choice_make(struct client *c)
         if (proxy_replaced_host(all, c->request)) {
             return PROBLEM_HOST_REPLACED;
         }
-        c->shares_host = is_shared_host(c->shard, host);
-        c->unclaimed = apis_unassociated(all, host);
+        c->naming = is_shared_host(c->shard, host) ? CLIENT_API_BY_KEY
+                    : apis_unassociated(all, host) ? CLIENT_API_UNCLAIMED
+                                                   : CLIENT_API_NAMED;
     }
     if (api == APIS_NONE) {
         return PROBLEM_API_UNKNOWN;
     }
     c->api = api;
-    if (c->shares_host) {
+    if (c->naming == CLIENT_API_BY_KEY) {
         api_choice_follow_key(c, http_request_field(c->request, "x-api-key"));
     }
     return PROBLEM_NONE;
@@ -94,12 +95,13 @@ static uint16_t api_of_key(const struct config_snapshot *all, struct bytes text)
 
 void api_choice_follow_key(struct client *c, struct bytes text)
 {
-    uint16_t api =
-        c->shares_host ? api_of_key(c->shard->options.config, text) : APIS_NONE;
+    uint16_t api = c->naming == CLIENT_API_BY_KEY
+                       ? api_of_key(c->shard->options.config, text)
+                       : APIS_NONE;
 
     if (api != APIS_NONE) {
         c->api = api;
-        c->shares_host = c->unclaimed = false;
+        c->naming = CLIENT_API_NAMED;
     }
 }
 
@@ -164,7 +166,7 @@ bool api_choice_refuses(const struct client *c,
                            "the host in the authorization object belongs to "
                            "another API than the connection");
     }
-    return (c->shares_host || c->unclaimed) && ask->channel != NULL &&
+    return c->naming != CLIENT_API_NAMED && ask->channel != NULL &&
            fits_another(c, ask, mode) &&
            mode_refuse(answer,
                        PROBLEM_API_AMBIGUOUS,

@@ -144,7 +144,7 @@ void client_free(struct client *c)
 
     check(list_empty(&c->subscriptions) && client_charged(c) == 0);
     check(!c->has_waiters);
-    if (c->websocket) {
+    if (client_is_ws(c)) {
         shard_count(shard, websockets_open, -1);
         shard_count_api(c, api_websockets_open, -1);
     }
@@ -262,7 +262,7 @@ void client_chunk(struct client *c)
     c->rare->framed_bytes = 0; /* client_block() counts what is not taken */
     if (c->state == CLIENT_CLOSING) {
         buffer_text(&c->out, "0\r\n\r\n");
-        c->chunked = false;
+        c->transport = CLIENT_PLAIN;
     }
 }
 
@@ -358,7 +358,7 @@ void client_abort(struct client *c)
 
 void client_end_if_done(struct client *c)
 {
-    if (c->peer_done && c->websocket && !c->aborted && !c->waiting &&
+    if (c->peer_done && client_is_ws(c) && !c->aborted && !c->waiting &&
         client_publish_bytes(c) == 0) {
         client_abort(c);
     }
@@ -443,7 +443,7 @@ void client_read_past(struct client *c, struct bytes in)
     CLEANUP(buffer_done) struct buffer answer = {.cap = 1024};
 
     ws_stream_drop(&c->ws);
-    if (!c->websocket || c->ws.closed) {
+    if (!client_is_ws(c) || c->ws.closed) {
         return;
     }
     (void)ws_stream_receive(
@@ -476,10 +476,8 @@ bool client_wants_read(const struct client *c)
                c->out.len <= limits->send_buffer_max && !client_is_paused(c) &&
                !c->ws.postponed &&
                (client_publish_bytes(c) <= CLIENT_WINDOW_BYTES ||
-                (c->rare->queue.publishes.next ==
-                     c->rare->queue.publishes.prev &&
-                 c->rare->queue.detained.next ==
-                     c->rare->queue.detained.prev)) &&
+                (!list_has_several(&c->rare->queue.publishes) &&
+                 !list_has_several(&c->rare->queue.detained))) &&
                (c->windowed || c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */

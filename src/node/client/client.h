@@ -66,6 +66,23 @@ enum __attribute__((packed)) client_count {
     CLIENT_REQUEST,
 };
 
+/* How the connection carries its messages. Unlike its state, this still holds
+ * while it closes. Each value has its own bit, which is cheaper to test for
+ * every delivery. */
+enum __attribute__((packed)) client_transport {
+    CLIENT_PLAIN = 0,     /* a request, and then its response */
+    CLIENT_WEBSOCKET = 1, /* until the client is freed */
+    CLIENT_CHUNKED = 2,   /* an event stream, until its last HTTP chunk */
+    CLIENT_DUPLEX = 4,    /* a request during its response: protocol_duplex */
+};
+
+/* Whether the client has said which API it means (api_choice.h). */
+enum __attribute__((packed)) client_naming {
+    CLIENT_API_NAMED,     /* yes, or there is no doubt */
+    CLIENT_API_BY_KEY,    /* no, at the shared host, where a key can choose */
+    CLIENT_API_UNCLAIMED, /* no, at a domain name that has no API */
+};
+
 /* A WebSocket is not read while its waiting `requests` reach either limit. */
 #define CLIENT_PENDING_MAX 64
 #define CLIENT_PENDING_BYTES ((size_t)1 << 20)
@@ -85,9 +102,8 @@ enum __attribute__((packed)) client_count {
 /* All requests of a connection that wait. pending.h explains the rules, and
  * only pending.c changes this. The lists hold struct pending_entry. */
 struct pending_queue {
-    struct list requests; /* wait for a decision, or behind one that does */
-    struct list
-        detained; /* publishes that wait for a subscribe in `requests` */
+    struct list requests;  /* wait for a decision, or behind one that does */
+    struct list detained;  /* publishes behind a subscribe in `requests` */
     struct list publishes; /* the other publishes; the first starts next */
     struct pending_request *running; /* the one of `requests` that runs now */
     size_t request_bytes; /* of `requests`, for CLIENT_PENDING_BYTES */
@@ -162,14 +178,14 @@ struct client {
     enum client_wait wait;
     uint8_t pauses; /* of this request, to be authorized */
     enum client_count counted : 2;
+    enum client_transport transport : 3;
+    bool blocked : 1; /* the socket took less than it was given */
+    bool held : 1;    /* is sent nothing, and not read, for a moment */
+    bool saving : 1;  /* is sent nothing yet: resume_table.h */
+    enum client_naming naming : 2;
     bool waiting : 1;    /* a request blocks the connection: pending.h */
-    bool blocked : 1;    /* the socket took less than it was given */
-    bool held : 1;       /* is sent nothing, and not read, for a moment */
-    bool saving : 1;     /* is sent nothing yet: resume_table.h */
-    bool chunked : 1;    /* an event stream that is sent in HTTP chunks */
     bool keep_alive : 1; /* of the request being answered */
     bool head_only : 1;
-    bool websocket : 1; /* speaks, or spoke, WebSocket */
     bool publisher : 1; /* has all the room for what it says (unfinished.h) */
     bool has_published : 1;
     bool paced : 1;          /* asked for pacing (pace.h) */
@@ -177,13 +193,11 @@ struct client {
     bool delayed : 1;        /* its publishes wait for its timer: pending.h */
     bool secure : 1;         /* it speaks TLS */
     bool at_admin : 1;       /* it has come to admin.listen */
-    bool shares_host : 1;    /* names no API, at the host of api_choice.h */
-    bool unclaimed : 1;      /* names no API, at a domain name that has none */
     bool by_cookie : 1;      /* its request's credential is a cookie */
     bool controls : 1;       /* its request is for the control plane */
     bool proxied : 1;        /* its peer is a proxy that is trusted */
     bool forwarded : 1;      /* which has said what `address` is */
-    bool unwelcome : 1;      /* one too many of those: `refusal` */
+    bool unwelcome : 1;      /* is refused on arrival: `refusal` */
     bool sated : 1;          /* a sink's: it takes no page now */
     bool aborted : 1;        /* to be closed without waiting for the peer */
     bool half_closed : 1;    /* our half of the connection is shut */
@@ -195,7 +209,6 @@ struct client {
     bool extended : 1;       /* has used one of weir's extensions: ws_end.h */
     bool failover : 1;       /* leaves an isolated node by itself: drain.h */
     uint8_t cursor_form : 2; /* enum cursor_form (stream_request.h) */
-    bool duplex : 1;         /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */
     uint16_t publishes_in_flight;
@@ -280,6 +293,16 @@ void client_free(struct client *c);
 /* Its `rare`, which is allocated if it has none. */
 struct client_rare *client_rare(struct client *c);
 
+static inline bool client_is_ws(const struct client *c)
+{
+    return (c->transport & CLIENT_WEBSOCKET) != 0;
+}
+
+static inline bool client_is_duplex(const struct client *c)
+{
+    return (c->transport & CLIENT_DUPLEX) != 0;
+}
+
 static inline size_t client_charged(const struct client *c)
 {
     return c->rare != NULL ? c->rare->charged : 0;
@@ -359,7 +382,7 @@ void client_release(struct client *c, struct moment now);
 void client_block(struct client *c, struct moment now);
 void client_unblock(struct client *c);
 
-/* Before the output of a `chunked` client is sent, make one HTTP chunk of all
+/* For CLIENT_CHUNKED: before the output is sent, make one HTTP chunk of all
  * that follows `framed_bytes`. If the client is closing, also end the body. */
 void client_chunk(struct client *c);
 
@@ -414,7 +437,7 @@ void client_resume(struct client *c);
 /* Whether client_resume() has anything to do. It is checked per delivery. */
 static inline bool client_may_resume(const struct client *c)
 {
-    return c->in.len > 0 || c->unfinished_bytes > 0 || c->duplex;
+    return c->in.len > 0 || c->unfinished_bytes > 0 || client_is_duplex(c);
 }
 
 /* Use and read the input of a client that had to wait, unless it is aborted. */

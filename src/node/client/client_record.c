@@ -81,7 +81,7 @@ void client_record_describe(const struct client *c, struct client_record *ret)
 {
     ret->client_id = c->id;
     ret->address = c->address;
-    ret->transport = c->websocket ? "websocket" : c->listed ? "sse" : "http";
+    ret->transport = client_is_ws(c) ? "websocket" : c->listed ? "sse" : "http";
     memcpy(ret->api, shard_api_of(c)->api.id, API_ID_LEN);
     ret->api[API_ID_LEN] = '\0';
 }

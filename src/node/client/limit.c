@@ -310,7 +310,7 @@ enum problem limit_publish(struct client *client,
     const struct limiter_cost one = {
         .amount = 1,
         .late_ms = pending_late_ms(client, shard->now.mono_ms),
-        .per_s = client->websocket ? shard_publishes_per_s(client) : 0};
+        .per_s = client_is_ws(client) ? shard_publishes_per_s(client) : 0};
     enum problem problem = PROBLEM_NONE;
 
     if (one.per_s > 0 &&
@@ -416,7 +416,7 @@ enum problem limit_enter_user(struct client *client,
     max *= kind == LIMIT_PAGE ? LIMIT_PAGES_PER_SOCKET : 1;
     count = limiter_enter(options->limiter, whose, max);
     if (count == 0) {
-        bool is_new = kind == LIMIT_SOCKET && !client->websocket;
+        bool is_new = kind == LIMIT_SOCKET && !client_is_ws(client);
 
         return wait_or_refuse(client,
                               NULL,

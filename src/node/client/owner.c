@@ -70,7 +70,7 @@ void owner_end_request(struct client *client)
 void owner_settle(struct client *c)
 {
     if ((c->state == CLIENT_HTTP_IDLE || c->state == CLIENT_CLOSING) &&
-        !c->websocket &&
+        !client_is_ws(c) &&
         c->out.len <= c->shard->options.rules.limits->send_buffer_max) {
         owner_end_request(c);
     }

@@ -23,7 +23,7 @@ static struct pending_request *request_of(struct list *node)
 static void block_connection(struct client *c)
 {
     c->waiting = true;
-    if (!c->websocket) {
+    if (!client_is_ws(c)) {
         c->state = CLIENT_HTTP_WAITING;
         client_wait_stop(c);
     }
@@ -32,7 +32,7 @@ static void block_connection(struct client *c)
 /* A paced client is never refused for a burst, and needs no allowance. */
 void pending_released(struct client *c, uint64_t since_ms)
 {
-    if (c->websocket && !c->paced) {
+    if (client_is_ws(c) && !c->paced) {
         struct client_rare *r = client_rare(c);
         uint64_t now_ms = c->shard->now.mono_ms;
 
@@ -62,7 +62,7 @@ static void add_publish(struct client *c, struct list *next, struct bytes text)
     p->since_ms = c->shard->now.mono_ms;
     list_push_back(next, &p->node);
     c->rare->queue.publish_bytes += text.len;
-    c->ws.defers_close = c->websocket;
+    c->ws.defers_close = client_is_ws(c);
 }
 
 static bool has_publishes(const struct client *c)
@@ -115,9 +115,7 @@ void pending_delay(struct client *c, struct bytes message, uint64_t wait_ms)
     client_timer_start(c, c->shard->now.mono_ms + wait_ms);
 }
 
-bool pending_detain(struct client *c,
-                    struct bytes channel,
-                    struct bytes message)
+bool pending_detain(struct client *c, struct bytes channel, struct bytes text)
 {
     list_each(node, &c->rare->queue.requests)
     {
@@ -126,7 +124,7 @@ bool pending_detain(struct client *c,
         if (p->channel.len > 0 &&
             channel_name_covers(channel_name_view(&p->channel), channel)) {
             p->has_detained = true;
-            add_publish(c, &c->rare->queue.detained, message);
+            add_publish(c, &c->rare->queue.detained, text);
             return true;
         }
     }
@@ -238,7 +236,7 @@ struct pending_request *pending_wait(struct client *c,
     struct pending_request *p = pending_running(c);
 
     if (p == NULL || p->waits) {
-        bool blocks = !c->websocket || msg->type != CLIENT_MSG_SUBSCRIBE;
+        bool blocks = !client_is_ws(c) || msg->type != CLIENT_MSG_SUBSCRIBE;
 
         p = add_request(c, blocks ? bytes_of(NULL, 0) : msg->id, msg);
         if (p == NULL) {

@@ -110,9 +110,7 @@ bool pending_follow(struct client *c,
  * that subscription may be meant to see the event or a reply. Returns whether
  * it did. When such a subscribe ends, all detained publishes return to the
  * front of `publishes` in their order. The client must have a `rare`. */
-bool pending_detain(struct client *c,
-                    struct bytes channel,
-                    struct bytes message);
+bool pending_detain(struct client *c, struct bytes channel, struct bytes text);
 
 /* Queue a WebSocket's new publish until its turn. Returns false, and queues
  * nothing, if it can start now. */

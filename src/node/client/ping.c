@@ -15,7 +15,7 @@ uint32_t ping_send(struct client *c, struct buffer *out)
 {
     uint8_t payload[PREFIX_LEN + sizeof(c->last_ping)] = PREFIX;
 
-    check(c->websocket);
+    check(client_is_ws(c));
     c->last_ping++;
     memcpy(payload + PREFIX_LEN, &c->last_ping, sizeof(c->last_ping));
     ws_frame_append(
@@ -35,7 +35,7 @@ bool ping_parse(const struct client *c, struct bytes payload, uint32_t *ret)
 
 struct ping_waiters *ping_waiters(struct client *c)
 {
-    check(c->websocket);
+    check(client_is_ws(c));
     if (!c->has_waiters) {
         c->has_waiters = true;
         c->waiters = alloc_zero(sizeof(*c->waiters));
@@ -58,7 +58,7 @@ void ping_release(struct client *c)
 
 void ping_check(const struct client *c)
 {
-    check(c->websocket || (c->last_ping == 0 && !c->has_waiters));
+    check(client_is_ws(c) || (c->last_ping == 0 && !c->has_waiters));
     if (c->has_waiters) {
         const struct ping_waiters *w = c->waiters;
 

@@ -72,7 +72,7 @@ struct protocol {
     /* A WebSocket pong has come while it closes. May be NULL. */
     void (*pong)(struct client *client, struct bytes payload);
 
-    /* For a client whose `duplex` is set, and only for that. */
+    /* For a client that is CLIENT_DUPLEX, and only for that. */
     const struct protocol_duplex *duplex;
 
     /* It is about to be freed, and has no subscriptions. May be NULL. */

@@ -15,7 +15,7 @@ static size_t held_by(const struct client *c)
 {
     size_t request = c->request == NULL ? 0 : http_request_held(c->request);
 
-    if (c->duplex) {
+    if (client_is_duplex(c)) {
         request += c->protocol->duplex->held(c);
     }
     return request + ws_stream_held(&c->ws) + c->in.capacity +

@@ -143,12 +143,13 @@ static void answer_head(struct client *c,
         http_reply_field(out, "weir-ignored", request->ignored);
     }
     c->cursor_form = stream_request_cursor_form(request) & 3;
-    c->chunked = takes_chunks(c);
-    if (c->chunked) {
+    if (takes_chunks(c)) {
+        check(c->transport == CLIENT_PLAIN);
+        c->transport = CLIENT_CHUNKED;
         http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
     }
     http_reply_end(out);
-    if (c->chunked) {
+    if (c->transport == CLIENT_CHUNKED) {
         client_rare(c)->framed_bytes = (uint32_t)out->len;
     }
     if (!c->head_only) {

@@ -420,7 +420,7 @@ void http_answer_finish(struct client *client,
 
 void http_answer_leave(struct client *client, struct moment now)
 {
-    if (client->out.len == 0 && !client->chunked) {
+    if (client->out.len == 0 && client->transport != CLIENT_CHUNKED) {
         client_abort(client);
     } else {
         client_leave(client, now);

@@ -67,7 +67,7 @@ static void begin(const struct client *client,
     buffer_printf(out,
                   "\",\"transport\":\"%s\",\"node\":\"%016" PRIx64
                   "\",\"address\":\"%s\",\"key\":\"%s\"",
-                  client->websocket ? "websocket" : "sse",
+                  client_is_ws(client) ? "websocket" : "sse",
                   client->shard->options.node,
                   address,
                   client->note->key_id);

@@ -69,7 +69,7 @@ void connection_record_view(const struct client *c, struct client_record *ret)
                                            : list_entry(c->subscriptions.next,
                                                         struct subscription,
                                                         client_node);
-    bool stream = !c->websocket && first != NULL;
+    bool stream = !client_is_ws(c) && first != NULL;
 
     if (pending(c) != NULL) {
         *ret = *pending(c);
@@ -152,7 +152,7 @@ static void begin(struct client *c,
     if (c->listed && pending(c) == NULL) {
         struct client_record *r = record_new(c, CLIENT_RECORD_CLOSED, words);
 
-        r->code = c->websocket ? code : 0;
+        r->code = client_is_ws(c) ? code : 0;
         client_rare(c)->record = r;
     }
 }

@@ -24,7 +24,7 @@ static uint64_t idle_since_ms(const struct client *c)
                        : c->wait == CLIENT_WAIT_CLOSE ? l->close_timeout_ms
                                                       : 0;
 
-    return wait_ms == 0 || c->duplex ||
+    return wait_ms == 0 || client_is_duplex(c) ||
                    (c->forwarded && c->wait == CLIENT_WAIT_IDLE)
                ? MOMENT_NEVER
                : c->wait_deadline_ms - wait_ms;

@@ -39,7 +39,7 @@ static void expire_waits(struct shard *shard,
             c->blocked) {
             continue; /* the write timeout applies until client_unblock() */
         }
-        if ((wait == CLIENT_WAIT_IDLE && !c->duplex) ||
+        if ((wait == CLIENT_WAIT_IDLE && !client_is_duplex(c)) ||
             wait == CLIENT_WAIT_CLOSE ||
             (c->unwelcome && c->state == CLIENT_CLOSING)) {
             client_abort(c);
@@ -98,7 +98,7 @@ static void expire_timers(struct shard *shard, struct moment now)
  * as well, at the cost of others (unfinished.h); it may come to that later. */
 static bool may_stay_blocked(struct client *c, struct moment now)
 {
-    if (c->duplex && c->state != CLIENT_CLOSING) {
+    if (client_is_duplex(c) && c->state != CLIENT_CLOSING) {
         return c->protocol->duplex->stalled(c, now);
     }
     return client_subscribes(c) && c->state != CLIENT_HISTORY &&

@@ -49,7 +49,7 @@ static void give_way(struct client *c, struct moment now)
 
     connection_record_end(c, CONNECTION_END_REPLACED, 0);
     limit_leave_user(c);
-    if (c->websocket) {
+    if (client_is_ws(c)) {
         c->protocol->expire(c, now, PROBLEM_LIMIT_USER_CONNECTIONS);
     } else {
         c->protocol->leave(c, now);
@@ -66,12 +66,13 @@ static void probe(struct client *c, struct moment now)
 
     if (*due_ms == 0 || now.mono_ms > *due_ms + LIMIT_WAIT_MS ||
         !(c->blocked || client_wants_read(c))) {
-        *due_ms = now.mono_ms + PONG_MS + (c->websocket ? 0 : ROUND_MS);
-        if (c->websocket) {
+        *due_ms = now.mono_ms + PONG_MS + (client_is_ws(c) ? 0 : ROUND_MS);
+        if (client_is_ws(c)) {
             (void)ping_send(c, delivery_output(c));
         }
     } else if (now.mono_ms >= *due_ms &&
-               (c->websocket || now.wall_ms - c->opened_ms >= STREAM_AGE_MS)) {
+               (client_is_ws(c) ||
+                now.wall_ms - c->opened_ms >= STREAM_AGE_MS)) {
         give_way(c, now);
     }
 }

@@ -52,7 +52,7 @@ static enum connection_end end_of(const struct client *c,
     if (reset) {
         return silent ? CONNECTION_END_SILENCE : CONNECTION_END_NETWORK;
     }
-    return c->websocket ? CONNECTION_END_VANISHED : CONNECTION_END_CLIENT;
+    return client_is_ws(c) ? CONNECTION_END_VANISHED : CONNECTION_END_CLIENT;
 }
 
 void receive_record_end(struct client *client, bool reset, bool silent)
@@ -74,12 +74,10 @@ static size_t queued_bytes(const struct client *c)
 __attribute__((noinline)) static bool must_yield(const struct client *c)
 {
     const struct shard_options *o = &c->shard->options;
+    size_t unfinished =
+        client_is_duplex(c) ? 0 : share_held(&o->unfinished->shares, c->user);
 
-    return c->in.len == 0 &&
-           queued_bytes(c) +
-                   (c->duplex ? 0
-                              : share_held(&o->unfinished->shares, c->user)) >
-               BACKLOG_BYTES &&
+    return c->in.len == 0 && queued_bytes(c) + unfinished > BACKLOG_BYTES &&
            !(c->proxied && c->state == CLIENT_HTTP_IDLE) &&
            c->state != CLIENT_STREAM && list_empty(&c->resume_node);
 }
@@ -132,7 +130,7 @@ INLINE_NEVER void receive_waiting(struct shard *shard, struct moment now)
         struct client *c = list_entry(node, struct client, resume_node);
 
         delivery_render(c);
-        if (c->duplex && c->state != CLIENT_CLOSING) {
+        if (client_is_duplex(c) && c->state != CLIENT_CLOSING) {
             c->protocol->duplex->resume(c, now);
         }
         pending_advance(c);

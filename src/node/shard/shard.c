@@ -192,12 +192,13 @@ static void end_step(struct shard *shard, struct moment now)
 static void end_of_input(struct client *c, bool reset)
 {
     c->peer_done = true;
-    if (!reset && c->websocket && !c->windowed && client_publish_bytes(c) > 0) {
+    if (!reset && client_is_ws(c) && !c->windowed &&
+        client_publish_bytes(c) > 0) {
         return; /* client_end_if_done() ends it later */
     }
-    if (reset || c->websocket || c->state == CLIENT_STREAM) {
+    if (reset || client_is_ws(c) || c->state == CLIENT_STREAM) {
         client_abort(c);
-    } else if (c->duplex && c->state != CLIENT_CLOSING) {
+    } else if (client_is_duplex(c) && c->state != CLIENT_CLOSING) {
         c->protocol->duplex->input_ended(c, c->shard->now);
     } else if (c->state == CLIENT_HISTORY) {
         history_input_ended(c, c->shard->now);
@@ -418,7 +419,8 @@ bool shard_next_send(struct shard *shard,
         struct client *c = list_entry(node, struct client, send_node);
 
         /* These bits share a byte, so other clients pay for a single test. */
-        if (c->blocked || c->held || c->saving || c->chunked) {
+        if (c->blocked || c->held || c->saving ||
+            (c->transport & CLIENT_CHUNKED)) {
             shard->offered = offer_otherwise(c);
             if (shard->offered == NULL) {
                 continue;
@@ -448,7 +450,7 @@ static void drained(struct client *c, struct moment now, size_t taken)
     if (c->state == CLIENT_CLOSING) {
         client_wait_start(c, CLIENT_WAIT_CLOSE, now);
         /* A WebSocket waits for the peer's close first (RFC 6455, 7.1.1). */
-        if (!c->websocket || c->ws.closed || c->ignores_close) {
+        if (!client_is_ws(c) || c->ws.closed || c->ignores_close) {
             client_close_socket(c);
         }
         return;
@@ -552,7 +554,7 @@ bool shard_is_subscriber(const struct client *client)
 
 bool shard_is_backend(const struct client *client)
 {
-    return client->has_published && !client->websocket;
+    return client->has_published && !client_is_ws(client);
 }
 
 struct bytes shard_address_of(const struct client *client)

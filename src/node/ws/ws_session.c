@@ -506,7 +506,8 @@ void ws_session_begin(struct client *client,
 
     client->protocol = &protocol;
     client->state = CLIENT_WS_OPEN;
-    client->websocket = true;
+    check(client->transport == CLIENT_PLAIN);
+    client->transport = CLIENT_WEBSOCKET;
     client_wait_stop(client);
     shard_count(shard, websockets_open, 1);
     shard_count_api(client, api_websockets_open, 1);

@@ -80,7 +80,7 @@ static void print_expiry(const struct client *c, struct buffer *out)
 {
     const struct grant_terms *terms = lease_terms(&c->lease);
 
-    if (!c->websocket && !list_empty(&c->subscriptions)) {
+    if (!client_is_ws(c) && !list_empty(&c->subscriptions)) {
         terms = lease_terms(
             &list_entry(c->subscriptions.next, struct subscription, client_node)
                  ->lease);
