@@ -178,8 +178,10 @@ channels:
             filter:
               type: object
               maxProperties: 8
-              description: For each top-level member of the event, a list of
-                the values that it may equal, or such a list under `not`.
+              description: For each member of the event, a list of the values
+                that it may equal, or such a list under `not`. Dots reach nested
+                members, and an array stands for its elements. With cursors, it
+                implies `progress`.
             intervalMs:
               type: integer
               minimum: 0

@@ -140,8 +140,9 @@ class AsyncClient:
         recovered or the subscription has moved to a better one.
 
         With a `filter` such as {"region": ["eu"], "sender": {"not": ["ann"]}},
-        only events whose top-level members match arrive, and gaps and the end
-        of a stream. `interval_ms` is as for latest()."""
+        only matching events arrive, and gaps and the end of a stream. Dots
+        reach nested members, and a list matches if one of its elements does.
+        `interval_ms` is as for latest()."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
 

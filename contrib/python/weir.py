@@ -318,13 +318,28 @@ class _Filter:
         return (isinstance(value, bool),
                 isinstance(value, int) and abs(value) >= 10**15, value)
 
+    @classmethod
+    def _selected(cls, value: object, path: Optional[str]) -> Iterator[object]:
+        """The keys of the values at `path`, which is None at its end. Each dot
+        either belongs to a member's name or leads into that member."""
+        if isinstance(value, list):
+            for element in value:
+                yield from cls._selected(element, path)
+        elif not isinstance(value, dict):
+            if path is None:
+                yield cls._key(value)
+        elif path is not None:
+            for name, member in value.items():
+                if path == name:
+                    yield from cls._selected(member, None)
+                elif path.startswith(f"{name}."):
+                    yield from cls._selected(member, path[len(name) + 1:])
+
     def passes(self, event: object, end: bool) -> bool:
         """The event that ends a stream passes every filter."""
         members = event if isinstance(event, dict) else {}
         for name, negated, keys in self._conditions:
-            value = members.get(name, [])  # a list equals nothing
-            if negated == (not isinstance(value, (list, dict)) and
-                           self._key(value) in keys):
+            if negated != keys.isdisjoint(self._selected(members, name)):
                 return end
         return True
 
@@ -1438,8 +1453,9 @@ class Client:
         recovered or the subscription has moved to a better one.
 
         With a `filter` such as {"region": ["eu"], "sender": {"not": ["ann"]}},
-        only events whose top-level members match arrive, and gaps and the end
-        of a stream. `interval_ms` is as for latest()."""
+        only matching events arrive, and gaps and the end of a stream. Dots
+        reach nested members, and a list matches if one of its elements does.
+        `interval_ms` is as for latest()."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
         opened: list[tuple[contextlib.ExitStack, http.client.HTTPResponse]] = []

@@ -659,6 +659,19 @@ function readCondition(name, condition) {
     return {name, negated, values: [...values]};
 }
 
+function selects(object, path, values) {
+    const parts = isObject(object) ? path.split('.') : [];
+
+    return parts.some((_, n) => {
+        const name = parts.slice(0, n + 1).join('.');
+
+        return Object.prototype.hasOwnProperty.call(object, name) &&
+            [object[name]].flat(Infinity).some((value) => name === path
+                ? values.includes(value)
+                : selects(value, path.slice(name.length + 1), values));
+    });
+}
+
 // A checked copy of the application's filter.
 class Filter {
     #conditions;
@@ -690,11 +703,8 @@ class Filter {
     }
 
     passes(event, end) {
-        const members = isObject(event) ? event : {};
-
-        // An inherited member is a function or an object, so it equals nothing.
         return end || this.#conditions.every(({name, negated, values}) =>
-            values.includes(members[name]) !== negated);
+            selects(event, name, values) !== negated);
     }
 }
 
@@ -3376,7 +3386,7 @@ class Weir {
             !flow.began && route.hops >= HOPS_MAX) {
             this.#endFlow(flow, error);
         } else if (route.mustPause) {
-            this.#park(flow, error, this.#random());
+            this.#retryLater(flow, error, this.#random());
         } else {
             this.#home.#place(flow);
         }
@@ -3402,12 +3412,12 @@ class Weir {
             } else {
                 flow.route.failed(this.url);
                 flow.route.probeTimeoutMs = this.#probeTimeoutMs;
-                this.#park(flow, error, random ??= this.#random());
+                this.#retryLater(flow, error, random ??= this.#random());
             }
         }
     }
 
-    #park(flow, error, random) {
+    #retryLater(flow, error, random) {
         const home = this.#home;
         const route = /** @type {Route} */ (flow.route);
 

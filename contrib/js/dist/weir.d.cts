@@ -117,9 +117,10 @@ export type Replay = {after: string | null | undefined} |
 
 export type FilterValue = string | number | boolean | null;
 
-/** Conditions on up to 8 top-level members of an event, with 100 values in all:
- * `{region: ['eu', 'us'], sender: {not: ['ann']}}`. Each member must equal one
- * of its values, or with `not` none. A missing member equals nothing, and an
+/** Conditions on up to 8 members of an event, with 100 values in all:
+ * `{'data.region': ['eu', 'us'], sender: {not: ['ann']}}`. Each member must
+ * equal one of its values, or with `not` none. Dots reach nested members, and
+ * an array stands for its elements. A missing member equals nothing, and an
  * undefined condition is left out. Gaps and the end of a stream always pass.
  * An invalid filter is a TypeError, as is one with an unsafe integer. */
 export type Filter = {

@@ -809,7 +809,7 @@ export class Weir {
             !flow.began && route.hops >= HOPS_MAX) {
             this.#endFlow(flow, error);
         } else if (route.mustPause) {
-            this.#park(flow, error, this.#random());
+            this.#retryLater(flow, error, this.#random());
         } else {
             this.#home.#place(flow);
         }
@@ -841,7 +841,7 @@ export class Weir {
             } else {
                 flow.route.failed(this.url);
                 flow.route.probeTimeoutMs = this.#probeTimeoutMs;
-                this.#park(flow, error, random ??= this.#random());
+                this.#retryLater(flow, error, random ??= this.#random());
             }
         }
     }
@@ -852,7 +852,7 @@ export class Weir {
      * @param {WeirError} error
      * @param {number} random
      */
-    #park(flow, error, random) {
+    #retryLater(flow, error, random) {
         const home = this.#home;
         const route = /** @type {Route} */ (flow.route);
 

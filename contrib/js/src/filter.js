@@ -45,6 +45,27 @@ function readCondition(name, condition) {
     return {name, negated, values: [...values]};
 }
 
+/**
+ * Whether one of the values that `path` selects in `object` is in `values`.
+ * Each dot either belongs to a member's name or leads into that member.
+ * @param {any} object
+ * @param {string} path
+ * @param {unknown[]} values
+ * @returns {boolean}
+ */
+function selects(object, path, values) {
+    const parts = isObject(object) ? path.split('.') : [];
+
+    return parts.some((_, n) => {
+        const name = parts.slice(0, n + 1).join('.');
+
+        return Object.prototype.hasOwnProperty.call(object, name) &&
+            [object[name]].flat(Infinity).some((value) => name === path
+                ? values.includes(value)
+                : selects(value, path.slice(name.length + 1), values));
+    });
+}
+
 // A checked copy of the application's filter.
 export class Filter {
     #conditions;
@@ -82,11 +103,8 @@ export class Filter {
      * @param {boolean} [end] The event that ends a stream passes every filter.
      */
     passes(event, end) {
-        const members = isObject(event) ? event : {};
-
-        // An inherited member is a function or an object, so it equals nothing.
         return end || this.#conditions.every(({name, negated, values}) =>
-            values.includes(members[name]) !== negated);
+            selects(event, name, values) !== negated);
     }
 }
 

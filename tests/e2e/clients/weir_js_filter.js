@@ -7,6 +7,7 @@ const path = require('path');
 const tap = require('./tap');
 const {project} = require('./example');
 const {Weir: Node} = require('./weir');
+const PATHS = require('../lib/filter_paths.json');
 
 const same = assert.deepStrictEqual;
 const EU = {region: ['eu']};
@@ -85,10 +86,10 @@ const filters = ({listen, arrived}) => ({
         for (const event of events) {
             await weir.publish(channel, [event]);
         }
-        for (const [filter, wanted] of [[{a: [1]}, [0, 9]],
+        for (const [filter, wanted] of [[{a: [1]}, [0, 4, 9]],
             [{a: ['1', true]}, [1, 2]], [{a: [null], b: undefined}, [3]],
-            [{a: [1], b: {not: [2]}}, [0]], [{length: [1]}, []], [{a: []}, []],
-            [{a: {not: [1, null]}}, [1, 2, 4, 5, 6, 7, 8]]]) {
+            [{a: [1], b: {not: [2]}}, [0, 4]], [{length: [1]}, []], [{a: []}, []],
+            [{a: {not: [1, null]}}, [1, 2, 5, 6, 7, 8]]]) {
             let live = false;
             const got = listen(weir, channel,
                 {filter, replay: ALL, onLive: () => live = true});
@@ -96,6 +97,23 @@ const filters = ({listen, arrived}) => ({
 
             await tap.until(() => live, 'the end of the replay');
             same(got.events, wanted.map((n) => events[n]));
+            same(page.events.map(({event}) => event), got.events);
+        }
+    },
+    async 'dots reach nested members, and arrays stand for their elements'(
+        weir, channel) {
+        for (const event of PATHS.events) {
+            await weir.publish(channel, [event]);
+        }
+        for (const [filter, wanted] of PATHS.filters) {
+            let live = false;
+            const got = listen(weir, channel,
+                {filter, replay: ALL, onLive: () => live = true});
+            const page = await weir.history(channel, {filter});
+
+            await tap.until(() => live, 'the end of the replay');
+            same([filter, got.events],
+                [filter, wanted.map((n) => PATHS.events[n])]);
             same(page.events.map(({event}) => event), got.events);
         }
     },
