@@ -1838,7 +1838,12 @@ components:
           type: string
           description: The limit that delayed a publish in the last 10 seconds.
         unsent_bytes: {type: integer, format: int64}
-        subscriptions: {type: array, items: {type: object}}
+        subscriptions:
+          type: array
+          items: {type: object}
+          description: >-
+            Each may have `interval_ms`, or `filter`: a string with up to 256
+            bytes of its JSON, or `(hidden)` for a monitor.
         subscription_count: {type: integer, format: int64}
         subscriptions_omitted: {type: integer, format: int64}
         ended_ms: {type: integer, format: int64}

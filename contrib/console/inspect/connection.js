@@ -83,6 +83,19 @@ function subscriptionState(item, {state}) {
 }
 
 /**
+ * @param {Connection} item
+ * @param {Subscription} one
+ * @returns {Content} Its own user, and its filter or interval.
+ */
+function notes(item, {user, filter, interval_ms: ms}) {
+    const who = user && user !== item.user && ['as ', isolated(user)];
+    const option = filter ? ['Filter ', isolated(filter)]
+        : ms !== undefined && `Interval ${duration(ms)}`;
+
+    return who && option ? [who, ' · ', option] : who || option;
+}
+
+/**
  * @param {View} view
  * @param {Connection} item
  * @returns {Content} Links to the subscriptions that one response cannot hold.
@@ -113,9 +126,7 @@ function subscriptionsCard(view, item) {
             ? 'This client receives no events.' : 'None was open at the end.'),
         columns: [
             {title: 'Channel', cell: (one) => noted(
-                channelLink(one.channel, item.api),
-                one.user && one.user !== item.user &&
-                    ['as ', isolated(one.user)])},
+                channelLink(one.channel, item.api), notes(item, one))},
             {title: 'ID', wide: true,
                 cell: (one) => one.id ? code(one.id) : none()},
             {title: 'State', cell: (one) => subscriptionState(item, one)},

@@ -11,6 +11,8 @@ import {isolated, noted} from './cells.js';
  * @property {string} [id]
  * @property {string} channel
  * @property {string} [user]
+ * @property {string} [filter] Its JSON, which may be cut short or hidden.
+ * @property {number} [interval_ms]
  * @property {string} state
  * @property {number} subscribed_ms
  * @property {string} position

@@ -15,6 +15,14 @@
 #define CHANNELS_SHOWN_MAX 2
 #define CELL_BYTES_MAX 8192
 
+/* A subscription has at most one of these options. */
+static const char *note_of(struct bytes s)
+{
+    return json_value_find(s, "filter").len > 0        ? " (filter)"
+           : json_value_find(s, "interval_ms").len > 0 ? " (interval)"
+                                                       : "";
+}
+
 /* Its first channels, how many more it has, its API unless the default, and
  * the limit that paces it. */
 static void add_channels(struct table *t, struct bytes item)
@@ -32,6 +40,7 @@ static void add_channels(struct table *t, struct bytes item)
         if (i < CHANNELS_SHOWN_MAX) {
             buffer_text(&text, i > 0 ? "," : "");
             (void)json_value_text(json_value_find(s, "channel"), &text);
+            buffer_text(&text, note_of(s));
         } else {
             more++;
         }
@@ -248,6 +257,8 @@ static void add_subscription(struct table *t, struct bytes s)
     table_member(t, s, "state");
     table_member(t, s, "position");
     table_member(t, s, "behind");
+    table_duration(t, json_value_find(s, "interval_ms"));
+    table_member(t, s, "filter");
 }
 
 static void print_subscriptions(struct bytes subscriptions)
@@ -259,6 +270,8 @@ static void print_subscriptions(struct bytes subscriptions)
                                          "STATE",
                                          ">POSITION",
                                          ">BEHIND",
+                                         ">INTERVAL",
+                                         "FILTER",
                                          NULL};
 
     table_end_section(table_of_list(titles, subscriptions, add_subscription));

@@ -125,7 +125,7 @@ static const struct http_route routes[] = {
     {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
     {"/catalog", RIGHT_MONITOR, 0, .act_as = control_api_catalog},
     {"/channels", RIGHT_MONITOR, 0, .act = channel_route_get},
-    {"/connections", RIGHT_MONITOR, 0, .act = connection_route_get},
+    {"/connections", RIGHT_MONITOR, 0, .act_as = connection_route_get},
     {"/connections/close",
      RIGHT_ADMIN,
      SHORT_BODY_BYTES_MAX,

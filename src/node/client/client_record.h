@@ -4,7 +4,8 @@
  * bounded in count and bytes, so strangers cannot push out users' records.
  *
  * A record holds no credential and no free text of a client or a handler,
- * except for the start of an invalid channel name.
+ * except for the start of an invalid channel name, and of a subscription's
+ * filter, which only admins see.
  *
  * These records, like those of handlers and attempts, stay in memory, so that a
  * reconnect storm does not compete with events for the disk. A restart clears

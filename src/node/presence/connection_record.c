@@ -93,12 +93,11 @@ void connection_record_view_subscription(const struct subscription *s,
                                             .began_ms = subscription_time_ms(s),
                                             .position = s->after_place,
                                             .limits = s->links[0].limits,
-                                            .paced =
-                                                subscription_interval_ms(s) > 0,
                                             .open = s};
+    ret->interval_ms = (uint16_t)subscription_interval_ms(s);
     ret->user = lease_user(&s->lease, &ret->mode);
     if (s->replay != NULL &&
-        !(ret->paced && s->replay->awaits == REPLAY_AWAITS_REST)) {
+        !(ret->interval_ms > 0 && s->replay->awaits == REPLAY_AWAITS_REST)) {
         ret->replaying = true;
         ret->replaying_ms = shard->now.mono_ms - s->replay->began_ms;
         ret->position = larger(s->replay->position.place, 1) - 1;

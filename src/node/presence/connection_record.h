@@ -80,7 +80,7 @@ struct connection_subscription {
     struct reader_trace trace;       /* only in a record */
     uint8_t mode;                    /* enum auth_mode */
     bool replaying;
-    bool paced;
+    uint16_t interval_ms;             /* 0: it is not paced */
     struct eligibility_limits limits; /* of its first pattern */
 };
 

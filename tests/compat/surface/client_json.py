@@ -143,9 +143,11 @@ def connection_events(r):
 
 def connections(r):
     key = r.node.issue("--id", "listed", "--subscribe", "/default/a",
+                       "--subscribe", "/kept/listed",
                        "--expires", int(time.time()) + 3600)
     with WebSocket(r.node, key, timeout_s=SETTLE_S).begin() as ws:
-        ws.subscribe("s", "/default/a")
+        ws.try_subscribe("s", "/default/a", filter={"n": [1]})
+        ws.try_subscribe("v", "/kept/listed", cursor=True, intervalMs=500)
         ws.ask(type="subscribe", id="t", channel="/default/b",
                authorization=ws.authorization())
         item, = r.http("GET", "/connections?user=listed")["items"]

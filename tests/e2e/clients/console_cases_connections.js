@@ -66,6 +66,22 @@ exports.healthy = {
             .waitFor();
     },
 
+    async 'a filter is shown as text, and only to an admin'(
+        {world, asAdmin, asMonitor, audit}) {
+        await world.call('connect_filtered', 'picky',
+            {tag: ['<b>bold</b>', 'x'.repeat(300)]});
+        const page = await asAdmin('#/connections?user=picky');
+
+        await follow(row(page, 'picky'), 'picky');
+        await row(page, '/default/filtered', '"<b>bold</b>"').waitFor();
+        await row(page, '/prices/none', 'Interval 2 s').waitFor();
+        await audit(page, 'connection-filter');
+        const monitor = await asMonitor(new URL(page.url()).hash);
+
+        await row(monitor, '/default/filtered', 'Filter (hidden)').waitFor();
+        await world.call('disconnect', 'picky');
+    },
+
     async 'connections come in pages, and Back keeps the position'(
         {world, asMonitor}) {
         const names = Array.from({length: 42}, (_, n) => `crowd${n}`);

@@ -199,6 +199,14 @@ class World:
             tap.equal(reply, {"type": "subscribe_success", "id": name})
         self.connections[user] = drain(socket)
 
+    def connect_filtered(self, user, conditions):
+        node = self.cluster[1]
+        socket = node.websocket(node.issue("--subscribe=/*", "--id", user))
+        socket.begin().try_subscribe("f", "/default/filtered",
+                                     filter=conditions)
+        socket.try_subscribe("i", "/prices/none", cursor=True)
+        self.connections[user] = drain(socket)
+
     def connect_paced(self, user):
         """With more publishes than its key allows in a minute."""
         node = self.cluster[1]

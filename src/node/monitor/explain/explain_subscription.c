@@ -109,7 +109,7 @@ static void judge_sent(const struct judging *q, struct reader_trace_verdict v)
         unknown(q,
                 "It is a removal, which a snapshot leaves out. Only a "
                 "subscription that had begun or resumed before it got it.");
-    } else if (q->subscription->paced &&
+    } else if (q->subscription->interval_ms > 0 &&
                q->subject->location->state != EVENT_LOCATION_RETAINED) {
         unknown(q,
                 "The value has ended, and the subscription is paced. It may "

@@ -30,6 +30,7 @@ struct connection_listing {
     struct buffer row;
     struct survey_keys *keys;
     struct bytes wanted; /* the collected key that is being looked up */
+    bool admin;
 };
 
 static const struct survey_list_kind list_kind = {.key = "order"};
@@ -96,6 +97,7 @@ static void begin(struct connection_listing *l, struct bytes question)
                                      number == l->shard->options.node))) {
         f->kinds = 0;
     }
+    l->admin = json_value_true(json_value_find(question, "admin"));
     l->list = survey_list_new(&list_kind, question);
     buffer_init(&l->row, SURVEY_LIST_BYTES_MAX);
 }
@@ -122,7 +124,7 @@ static void visit(void *context, const struct connection_item *item)
     }
     if (survey_list_wants(l->list, key)) {
         buffer_clear(&l->row);
-        connection_row_print(l->shard, item, order, &l->row);
+        connection_row_print(l->shard, item, order, l->admin, &l->row);
         survey_list_add(l->list, buffer_view(&l->row));
     }
 }

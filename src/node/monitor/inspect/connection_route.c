@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "base/cleanup.h"
+#include "src/node/auth/grant.h"
 #include "src/node/monitor/inspect/connection_list.h"
 #include "src/node/monitor/inspect/connection_row.h"
 #include "src/node/survey/survey_query.h"
@@ -44,7 +45,9 @@ static const struct survey_query_parameter parameters[] = {
     {0},
 };
 
-enum problem connection_route_get(struct client *client, struct moment now)
+enum problem connection_route_get(struct client *client,
+                                  struct moment now,
+                                  const struct grant *grant)
 {
     CLEANUP(buffer_done) struct buffer question = {0};
     bool by_id;
@@ -58,6 +61,7 @@ enum problem connection_route_get(struct client *client, struct moment now)
         return survey_query_refuse(client, "skip", "needs id");
     }
     survey_query_add(&question, "state", "\"%s\"", by_id ? "all" : "open");
+    survey_query_add(&question, "admin", "%s", grant->admin ? "true" : "false");
     return survey_ask(client,
                       &connection_list_topic,
                       buffer_view(&question),

@@ -7,7 +7,10 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
-enum problem connection_route_get(struct client *client, struct moment now);
+enum problem connection_route_get(struct client *client,
+                                  struct moment now,
+                                  const struct grant *grant);
 
 #endif

@@ -9,9 +9,14 @@
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/subscription.h"
+#include "src/node/survey/survey_list.h"
 
 #define TIME_DIGITS 12
 #define HASH_DIGITS 12
+
+/* Room for one subscription with every byte of its texts escaped, and for the
+ * end of the item. */
+#define LAST_BYTES_MAX 8192
 
 /* The time, a hash that differs between shards and kinds, and a number that
  * keeps the records of one millisecond in their order. */
@@ -56,13 +61,24 @@ static void print_channel(struct bytes pattern, struct buffer *out)
     buffer_text(out, bytes_ends_with(pattern, bytes_text("/")) ? "*\"" : "\"");
 }
 
+/* A filter lists the values of events, which a monitor may not see. */
 static void print_subscription(const struct connection_subscription *s,
+                               bool admin,
                                struct buffer *out)
 {
+    struct bytes filter = filter_text(s->limits.filter);
+
     json_edit_item_object(out);
     print_text("id", s->id, out);
     print_channel(s->pattern, out);
     print_user(s->user, s->mode, out);
+    if (filter.len > 0) {
+        json_edit_string(
+            out, "filter", admin ? filter : bytes_text("(hidden)"));
+    }
+    if (s->interval_ms > 0) {
+        json_edit_number(out, "interval_ms", s->interval_ms);
+    }
     json_edit_text(out, "state", s->replaying ? "replaying" : "live");
     json_edit_number(out, "subscribed_ms", s->began_ms);
     buffer_text(out, ",\"position\":\"");
@@ -92,10 +108,12 @@ static void print_expiry(const struct client *c, struct buffer *out)
 
 static void print_connection(const struct shard *shard,
                              const struct connection_item *item,
+                             bool admin,
                              struct buffer *out)
 {
     const struct client_record *r = item->record;
     uint64_t until_ms = r->ended_ms != 0 ? r->ended_ms : shard->now.wall_ms;
+    size_t n = 0;
 
     json_edit_number(out, "opened_ms", r->opened_ms);
     json_edit_number(out, "age_ms", until_ms - smaller(r->opened_ms, until_ms));
@@ -110,12 +128,14 @@ static void print_connection(const struct shard *shard,
     }
     json_edit_number(out, "unsent_bytes", r->unsent_bytes);
     json_edit_number(out, "subscription_count", r->count);
-    json_edit_number(out, "subscriptions_omitted", item->omitted);
     buffer_text(out, ",\"subscriptions\":[");
-    for (size_t i = 0; i < item->count; i++) {
-        print_subscription(&item->subscriptions[i], out);
+    while (n < item->count &&
+           out->len + LAST_BYTES_MAX <= SURVEY_LIST_BYTES_MAX) {
+        print_subscription(&item->subscriptions[n++], admin, out);
     }
     buffer_u8(out, ']');
+    json_edit_number(
+        out, "subscriptions_omitted", item->omitted + item->count - n);
 }
 
 static void print_refusal(const struct client_record *r, struct buffer *out)
@@ -145,6 +165,7 @@ static const char *state_of(const struct client_record *r)
 void connection_row_print(const struct shard *shard,
                           const struct connection_item *item,
                           const char order[CONNECTION_ROW_ORDER_LEN],
+                          bool admin,
                           struct buffer *out)
 {
     const struct client_record *r = item->record;
@@ -172,7 +193,7 @@ void connection_row_print(const struct shard *shard,
     if (r->operation != NULL) {
         print_refusal(r, out);
     } else {
-        print_connection(shard, item, out);
+        print_connection(shard, item, admin, out);
     }
     buffer_u8(out, '}');
 }

@@ -12,10 +12,12 @@ void connection_row_order(const struct shard *shard,
                           const struct client_record *record,
                           char ret[CONNECTION_ROW_ORDER_LEN]);
 
-/* The item fits in SURVEY_LIST_BYTES_MAX. */
+/* Print the item into an empty buffer. Subscriptions that would make it exceed
+ * SURVEY_LIST_BYTES_MAX count as omitted. Only an admin gets filters' texts. */
 void connection_row_print(const struct shard *shard,
                           const struct connection_item *item,
                           const char order[CONNECTION_ROW_ORDER_LEN],
+                          bool admin,
                           struct buffer *out);
 
 #endif
