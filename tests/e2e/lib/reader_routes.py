@@ -247,8 +247,8 @@ class History(Reader):
             self.add("data", item)
         for item in page.get("batches", []):
             self.add("events", item)
-        true(len(self.got) - before <= (self.request.limit or
-                                        model.PAGE_EVENTS), "a page is too long")
+        limit = self.request.limit or model.PAGE_EVENTS
+        true(len(self.got) - before <= limit, "a page is too long")
         if page.get("end"):
             self.got.append(("end",))
         self.note(page["next"])
