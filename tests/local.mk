@@ -532,8 +532,7 @@ PROGRAMS_FOR_TESTS = $(filter-out %.test,$(TESTS)) $(if $(shell cd $(srcdir) && 
 
 # These tests include a header that protoc-c generates.
 %D%/unit/test_peer.$(OBJEXT) %D%/unit/test_peer_events.$(OBJEXT) \
-	%D%/fuzz/fuzz_peer.$(OBJEXT) %D%/bench/bench_link.$(OBJEXT): \
-	$(PROTO_GENERATED)
+	%D%/fuzz/fuzz_peer.$(OBJEXT): $(PROTO_GENERATED)
 
 # Optimizing a unit test takes longer than running it.
 %D%/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE

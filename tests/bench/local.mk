@@ -1,6 +1,6 @@
 # What `make bench` builds.
 BUDGET_TARGETS = %D%/bench_commit %D%/bench_page %D%/bench_shard
-BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
+BENCH_TARGETS = $(BUDGET_TARGETS) %D%/load
 %C%_load_SOURCES = \
 	%D%/load.c \
 	%D%/load.h \
@@ -14,32 +14,18 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load_socket.c \
 	%D%/load_traffic.c \
 	%D%/load_user.c
-EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
-	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
-	%D%/fairness %D%/fairness_floods.py %D%/heavy_use %D%/public_node.py \
-	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd.json %D%/crowd_world.py \
-	%D%/backup_load %D%/delete_ratios %D%/large_log \
-	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/million %D%/million.json %D%/narrowed %D%/narrowed.json \
-	%D%/recorded.py %D%/syncs %D%/unconfirmed \
-	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
+EXTRA_DIST += %D%/answers %D%/answers.mjs %D%/budget %D%/budget.json \
+	%D%/compare %D%/comparison %D%/crowd %D%/crowd.json %D%/crowd_world.py \
+	%D%/delete_ratios %D%/distance %D%/erasure_ratios %D%/fairness \
+	%D%/fairness_floods.py %D%/large_log %D%/latest %D%/million \
+	%D%/million.json %D%/narrowed %D%/narrowed.json %D%/public_node.py \
+	%D%/recorded.py %D%/shards %D%/shards_locks.c %D%/syncs %D%/unconfirmed
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 
-if NATS
-BENCH_TARGETS += %D%/engine_floor_nats
-%C%_engine_floor_nats_LDADD = $(LINK_BASE) $(NATS_LIBS)
-endif
-
-if POSTGRES
-BENCH_TARGETS += %D%/engine_floor_postgres
-%C%_engine_floor_postgres_LDADD = $(LINK_BASE) $(POSTGRES_LIBS)
-endif
-
-# librdkafka's mock cluster, and the library alone as a benchmark's floor.
+# librdkafka's mock cluster.
 if KAFKA
-BENCH_TARGETS += %D%/engine_floor_kafka tests/lib/kafka_mock
-%C%_engine_floor_kafka_LDADD = $(KAFKA_LIBS)
+BENCH_TARGETS += tests/lib/kafka_mock
 tests_lib_kafka_mock_SOURCES = tests/lib/kafka_mock.c
 tests_lib_kafka_mock_LDADD = $(KAFKA_LIBS)
 if TSAN
@@ -89,23 +75,11 @@ budget:
 	@$(MAKE) $(AM_MAKEFLAGS) -s $(BUDGET_TARGETS)
 	@$(RECORDED_ENVIRONMENT) $(srcdir)/%D%/budget $(BUDGET_OPTIONS)
 
-# Built when asked for: make tests/bench/bench_log. bench_json needs the Debian
-# package libjson-c-dev.
-BENCH_LOG = %D%/bench_log
-BENCH_JSON = %D%/bench_json
-BENCH_LINK = %D%/bench_link
-BENCH_WINDOW = %D%/bench_window
+# Only `make million` builds these.
 BENCH_MILLION = %D%/million_cluster
 BENCH_MILLION_REAL = %D%/million_real
-EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_WINDOW) \
-	$(BENCH_MILLION) $(BENCH_MILLION_REAL)
+EXTRA_PROGRAMS = $(BENCH_MILLION) $(BENCH_MILLION_REAL)
 CLEANFILES += $(EXTRA_PROGRAMS)
-$(BENCH_LOG) $(BENCH_WINDOW): FLOOR = $(LINK_STORAGE)
-$(BENCH_LOG) $(BENCH_WINDOW): libtap.a $(STORAGE_LIBS)
-$(BENCH_JSON): FLOOR = $(LINK_PROTO) -ljson-c
-$(BENCH_JSON): libtap.a $(PROTO_LIBS)
-$(BENCH_LINK): FLOOR = $(LINK_CLUSTER)
-$(BENCH_LINK): libtap.a $(CLUSTER_LIBS)
 $(BENCH_MILLION): FLOOR = -Wl,--wrap=cluster_loop_open $(LINK_PROGRAM)
 $(BENCH_MILLION): libtap.a $(PROGRAM_LIBS)
 %C%_million_cluster_SOURCES = \

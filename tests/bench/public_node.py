@@ -28,11 +28,11 @@ def auth(*modes, more=""):
                    secret_files = ["{private_file(SECRET)}"] }} }}\n"""
 
 
-def init_limits(program=PROGRAM):
-    """The node's limits and the `user_limit` section, as that program writes
+def init_limits():
+    """The node's limits and the `user_limit` section, as the program writes
     them. So each release runs with the limits that it knows."""
     def init(*words):
-        return subprocess.run([program, "init", *words], check=True, text=True,
+        return subprocess.run([PROGRAM, "init", *words], check=True, text=True,
                               capture_output=True).stdout
 
     # Only the file for a cluster has an address limit. It is never started.

@@ -7,7 +7,6 @@
 #include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/text.h"
-#include "proto/auth/sigv4.h"
 #include "src/config/load/access_keys.h"
 #include "src/config/load/settings_file.h"
 #include "src/config/load/settings_load.h"
@@ -32,7 +31,6 @@ struct auth_world {
     struct config_snapshot *config;
     EVP_PKEY *key;
     struct buffer jwks;
-    struct sigv4 *sigv4;
 };
 
 static inline void auth_world_base64(struct bytes bytes, struct buffer *out)
@@ -75,7 +73,6 @@ static inline void auth_world_init(struct auth_world *a)
 
     tap_check(sodium_init() >= 0);
     auth_world_make_keys(a);
-    a->sigv4 = sigv4_new();
     settings_init(s);
     tap_equal(settings_file_parse(s, "", bytes_text(text), NULL, NULL), 0);
     s->api.auth.publish_modes = s->api.auth.subscribe_modes =
@@ -101,7 +98,6 @@ static inline void auth_world_done(struct auth_world *a)
     shard_world_free(a->w);
     config_snapshot_unref(a->config);
     settings_done(&a->settings);
-    sigv4_free(a->sigv4);
     buffer_done(&a->jwks);
     EVP_PKEY_free(a->key);
 }
@@ -139,48 +135,6 @@ static inline void auth_world_token(struct auth_world *a,
     auth_world_base64(bytes_of(der, 64), out);
     ECDSA_SIG_free(pair);
     EVP_MD_CTX_free(context);
-}
-
-/* Append the pairs of a frame that is signed as aws-amplify does, at
- * SHARD_WORLD_WALL_MS. */
-static inline void auth_world_sign(struct auth_world *a,
-                                   unsigned region,
-                                   const char *body,
-                                   struct buffer *out)
-{
-    static const char *const pairs[][2] = {
-        {"accept", "application/json, text/javascript"},
-        {"content-encoding", "amz-1.0"},
-        {"content-type", "application/json; charset=UTF-8"},
-        {"host", "h"},
-        {"x-amz-date", "20231114T221320Z"}};
-    struct sigv4_request r = {.method = "POST",
-                              .path = bytes_text("/event"),
-                              .host = bytes_text("h"),
-                              .field_count = 5};
-    struct sigv4_claim claim;
-    uint8_t key[SIGV4_BYTES];
-    char text[512];
-    int len =
-        snprintf(text,
-                 sizeof(text),
-                 SIGV4_ALGORITHM
-                 " Credential=ANN/20231114/region-%u/appsync/aws4_request, "
-                 "SignedHeaders=accept;content-encoding;content-type;host;x-"
-                 "amz-date, Signature=%064d",
-                 region,
-                 0);
-
-    for (size_t i = 0; i < r.field_count; i++) {
-        r.fields[i].name = bytes_text(pairs[i][0]);
-        r.fields[i].value = bytes_text(pairs[i][1]);
-        buffer_printf(out, "\"%s\":\"%s\",", pairs[i][0], pairs[i][1]);
-    }
-    tap_check(sigv4_parse(bytes_text(text), r.fields[4].value, &claim));
-    sigv4_hash(a->sigv4, bytes_text(body), r.body_hash);
-    sigv4_derive(a->sigv4, bytes_text("secret"), claim.scope, key);
-    tap_check(sigv4_sign(a->sigv4, &r, &claim, key, text + len - 64));
-    buffer_printf(out, "\"authorization\":\"%s\"", text);
 }
 
 /* Give a call back: the provider's keys, or a yes for tokens with "good". */
