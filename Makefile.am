@@ -5,7 +5,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) \
 	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS) \
 	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(SECCOMP_CFLAGS) $(YAML_CFLAGS) \
 	$(JSC_CFLAGS) $(KAFKA_CFLAGS) $(NATS_CFLAGS) $(POSTGRES_CFLAGS)
-AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(TARGET_LTO) $(WARN_CFLAGS)
+AM_CFLAGS = $(STD_CFLAGS) $(BUILD_CFLAGS) $(TARGET_LTO) $(WARN_CFLAGS)
 AM_LDFLAGS = $(BUILD_LDFLAGS)
 
 # --enable-lto leaves out the tests, whose links would take hours. The programs
@@ -15,7 +15,7 @@ WITHOUT_LTO = $(filter-out $(BUDGET_TARGETS),$(filter tests/% planted,$@))
 TARGET_LTO = $(if $(WITHOUT_LTO),$(NO_LTO_CFLAGS),$(LTO_CFLAGS))
 
 # Code that is not ours is compiled without our warnings.
-FOREIGN_CFLAGS = -std=c11 $(BUILD_CFLAGS)
+FOREIGN_CFLAGS = $(STD_CFLAGS) $(BUILD_CFLAGS)
 
 bin_PROGRAMS =
 noinst_LIBRARIES =

@@ -190,8 +190,13 @@ WEIR_ENGINE([kafka], [KAFKA], [rdkafka >= 2.0.2], [librdkafka-dev])
 WEIR_ENGINE([nats], [NATS], [libnats], [libnats-dev])
 WEIR_ENGINE([postgres], [POSTGRES], [libpq], [libpq-dev])
 
-dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 AC_LANG_PUSH([C])
+dnl weir is written in C23. The compilers of Debian 12 know it as C2x.
+WEIR_FLAG([STD_CFLAGS], [-std=c23], [],
+    [WEIR_FLAG([STD_CFLAGS], [-std=c2x], [],
+        [AC_MSG_ERROR([$CC does not support C23. Use GCC 16, or at least 12])])])
+
+dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 m4_foreach_w([weir_flag],
     [-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes
      -Wold-style-definition -Wpointer-arith -Wcast-qual -Wcast-align
@@ -245,6 +250,7 @@ AC_LANG_POP([C])
 AM_CONDITIONAL([FUZZER], [test "x$enable_fuzzer" = xyes])
 AM_CONDITIONAL([TSAN], [test "x$sanitizers" = xthread])
 AM_CONDITIONAL([HARDENED], [test -z "$sanitizers"])
+AC_SUBST([STD_CFLAGS])
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([BUILD_CFLAGS])
 AC_SUBST([BUILD_LDFLAGS])
