@@ -236,18 +236,21 @@ static bool turn_at(const struct shard *shard,
 }
 
 /* No event is older than the start. A page of `before` then begins with the
- * window, so that it reports the erased and damaged events before its first. */
+ * window, so that it reports the erased and damaged events before its first. So
+ * does a stream's reader that has found fewer events than it asked for. */
 static bool none_older(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
     struct channel_name pattern;
     uint64_t first;
 
     page->next.back.probes = 0;
-    if (page->representative->before == NULL) {
+    if (page->representative->before == NULL &&
+        !(page->exhausted && s->until_end)) {
         return true;
     }
-    subscription_pattern(page->representative->subscription, &pattern);
+    subscription_pattern(s, &pattern);
     first = lookup->retained_from(lookup->context, &pattern, 1);
     return first >= page->next.back.first_place || turn_at(shard, page, first);
 }

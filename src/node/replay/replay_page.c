@@ -67,7 +67,7 @@ void replay_page_begin(struct shard *shard,
     page->ended = page->barred = false;
     page->corrupt = false;
     page->passes.count = 0;
-    page->older = false;
+    page->older = page->exhausted = false;
     page->finished = false;
     page->until_place = shard->fanout->place;
     page->until_at = &shard->fanout->vector;
