@@ -74,7 +74,8 @@ uint64_t progress_interval_ms(const struct subscription *s)
 {
     uint64_t ms = UINT64_MAX;
 
-    for (size_t i = hides_events(s) ? s->link_count : 0; i-- > 0;) {
+    for (size_t i = hides_events(s) && !s->until_end ? s->link_count : 0;
+         i-- > 0;) {
         const struct log_window *w =
             window_of(s->client->shard, s->links[i].topic->node.key);
 

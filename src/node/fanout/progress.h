@@ -6,9 +6,10 @@
  * The new cursor shares the write of a keep-alive or of a close, so it needs no
  * timer, and nothing is sent while the shard has no new events.
  *
- * A filter implies the option. The events that it hides push each other out of
- * their channel's window, which can take less time than a keep-alive. So such a
- * reader also gets a cursor when its last one is a quarter of a window old. */
+ * A filter implies the option, except with until=end. The events that it hides
+ * push each other out of their channel's window, which can take less time than
+ * a keep-alive. So such a reader also gets a cursor when its last one is a
+ * quarter of a window old. */
 #ifndef NODE_FANOUT_PROGRESS_H
 #define NODE_FANOUT_PROGRESS_H
 

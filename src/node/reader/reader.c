@@ -148,8 +148,8 @@ static struct subscription *subscribe(struct reader_request *r,
 
     s->observes = o->observes;
     s->filter_ignored = o->filter_ignored;
-    s->progress =
-        (o->progress || r->filter != NULL) && format->progress != NULL;
+    s->progress = format->progress != NULL &&
+                  (o->progress || (r->filter != NULL && !o->until_end));
     if (r->filter != NULL) {
         subscription_set_filter(s, r->filter);
         r->filter = NULL;
