@@ -19,8 +19,11 @@ struct shard;
 /* The page that is being read. */
 struct replay_page {
     struct replay_group *group; /* NULL: none */
-    const struct replay
-        *representative;         /* like every other member of the group */
+
+    /* The member for which it is made. Unless the group is shared, the others
+     * would get the same page. */
+    const struct replay *representative;
+
     struct replay_share *share;  /* NULL: it is read for `representative` */
     enum replay_mode mode;       /* in which it is read */
     struct replay_position next; /* where the page after it begins */
