@@ -14,7 +14,7 @@ from lib import drill_wires, gate, network, tap
 from lib.clock import Clock
 from lib.drill_world import LOGIN, SWITCH, VOLUME_MB
 from lib.node import directory, weir
-from lib.slow_relay import SlowRelay
+from lib.relay import DOWN, Address, Relay
 from lib.timeouts import SCALE
 
 DAY_S = 86400
@@ -50,7 +50,7 @@ def faulty_volumes(world):
 
 def relayed_engine(world):
     port = world.engine.ports[0]
-    world.relay = SlowRelay(SWITCH, ("127.0.0.1", port))
+    world.relay = Relay(Address("127.0.0.1", port), address=(SWITCH, 0))
     for node in world.cluster:
         node.namespaces = node.namespaces.replace(
             f"{SWITCH}:{port}", f"{SWITCH}:{world.relay.port}")
@@ -310,9 +310,9 @@ def engine_down(world):
 
 @prepared_by(relayed_engine)
 def engine_slow(world):
-    world.relay.delay_s = SLOW_ENGINE_S
+    world.relay.delay_s[DOWN] = SLOW_ENGINE_S
     yield
-    world.relay.delay_s = 0
+    world.relay.delay_s[DOWN] = 0
 
 
 def engine_failing(world):
