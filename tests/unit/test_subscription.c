@@ -379,3 +379,30 @@ TAP_CASE(what_is_found_is_what_a_pattern_covers_for_random_names)
 }
 
 TAP_MAIN()
+
+/* Replays share a page of their own if these bytes are equal. */
+TAP_CASE(the_printed_topics_differ_by_the_conditions_of_a_filter)
+{
+    static const char *const texts[] = {
+        "{\"a\":[1]}", "{ \"a\": [1.0] }", "{\"a\":[2]}"};
+    struct subscription_table t;
+    struct subscription *all[3];
+    struct buffer printed[3];
+    struct problem_words words;
+
+    subscription_table_init(&t, 1);
+    for (size_t i = 0; i < 3; i++) {
+        all[i] = subscribe(&t, "s", "/n/a");
+        subscription_set_filter(all[i],
+                                filter_new(bytes_text(texts[i]), 1, &words));
+        buffer_init(&printed[i], SUBSCRIPTION_TOPICS_BYTES_MAX);
+        subscription_print_topics(all[i], &printed[i]);
+    }
+    tap_check(bytes_equal(buffer_view(&printed[0]), buffer_view(&printed[1])));
+    tap_check(!bytes_equal(buffer_view(&printed[0]), buffer_view(&printed[2])));
+    for (size_t i = 0; i < 3; i++) {
+        buffer_done(&printed[i]);
+        end(&t, all[i]);
+    }
+    subscription_table_done(&t);
+}
