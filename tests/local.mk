@@ -50,7 +50,6 @@ libtap_a_SOURCES = \
 	%D%/lib/user_token.h \
 	%D%/lib/shard_world.c \
 	%D%/lib/shard_world.h \
-	%D%/lib/shard_world_read.c \
 	%D%/lib/sink_model.h \
 	%D%/lib/snapshot_text.c \
 	%D%/lib/snapshot_text.h \
@@ -218,65 +217,76 @@ include %D%/sim/local.mk
 
 UNIT_NODE = \
 	%D%/unit/test_authority \
-	%D%/unit/test_authorize \
 	%D%/unit/test_aws \
 	%D%/unit/test_backend_watch \
-	%D%/unit/test_bad_keys \
 	%D%/unit/test_batch \
-	%D%/unit/test_catchup \
 	%D%/unit/test_client_forgotten \
-	%D%/unit/test_connection_record \
-	%D%/unit/test_client_table \
-	%D%/unit/test_cluster_api \
 	%D%/unit/test_stats \
 	%D%/unit/test_commit \
 	%D%/unit/test_holdback \
-	%D%/unit/test_console \
-	%D%/unit/test_deadline \
-	%D%/unit/test_delivery \
-	%D%/unit/test_event_stream \
 	%D%/unit/test_erasure \
 	%D%/unit/test_rollout \
 	%D%/unit/test_cell \
 	%D%/unit/test_grant_cache \
+	%D%/unit/test_intake \
+	%D%/unit/test_limiter \
+	%D%/unit/test_line_queue \
+	%D%/unit/test_metrics \
+	%D%/unit/test_namespace \
+	%D%/unit/test_presence_ledger \
+	%D%/unit/test_publish \
+	%D%/unit/test_refusals \
+	%D%/unit/test_repeats \
+	%D%/unit/test_handler_outcome \
+	%D%/unit/test_resume_homes \
+	%D%/unit/test_resume_id \
+	%D%/unit/test_resume_record \
+	%D%/unit/test_origin_table \
+	%D%/unit/test_recheck_log \
+	%D%/unit/test_revocation \
+	%D%/unit/test_sequencer \
+	%D%/unit/test_survey_list \
+	%D%/unit/test_survey_tally \
+	%D%/unit/test_sink_queue \
+	%D%/unit/test_sink_yield \
+	%D%/unit/test_source_channel \
+	%D%/unit/test_source_epoch \
+	%D%/unit/test_source_reader \
+	%D%/unit/test_source_record \
+	%D%/unit/test_subscription \
+	%D%/unit/test_token
+
+# These use tests/lib/shard_world.h, whose log is real. They are in UNIT_IO.
+UNIT_SHARD = \
+	%D%/unit/test_authorize \
+	%D%/unit/test_bad_keys \
+	%D%/unit/test_catchup \
+	%D%/unit/test_connection_record \
+	%D%/unit/test_client_table \
+	%D%/unit/test_cluster_api \
+	%D%/unit/test_console \
+	%D%/unit/test_deadline \
+	%D%/unit/test_delivery \
+	%D%/unit/test_event_stream \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \
 	%D%/unit/test_http_api \
 	%D%/unit/test_http_judge \
 	%D%/unit/test_http_lines \
 	%D%/unit/test_http_publish \
-	%D%/unit/test_intake \
 	%D%/unit/test_lease \
-	%D%/unit/test_limiter \
-	%D%/unit/test_line_queue \
-	%D%/unit/test_metrics \
-	%D%/unit/test_namespace \
 	%D%/unit/test_presence \
-	%D%/unit/test_presence_ledger \
-	%D%/unit/test_publish \
 	%D%/unit/test_publish_accept \
 	%D%/unit/test_publish_engine \
-	%D%/unit/test_refusals \
-	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
 	%D%/unit/test_replay_latest \
 	%D%/unit/test_reader_trace \
-	%D%/unit/test_handler_outcome \
 	%D%/unit/test_explain_report \
 	%D%/unit/test_scope \
 	%D%/unit/test_resume \
-	%D%/unit/test_resume_homes \
-	%D%/unit/test_resume_id \
-	%D%/unit/test_resume_record \
-	%D%/unit/test_origin_table \
-	%D%/unit/test_recheck_log \
 	%D%/unit/test_review \
-	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
-	%D%/unit/test_sequencer \
-	%D%/unit/test_survey_list \
-	%D%/unit/test_survey_tally \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
@@ -286,21 +296,14 @@ UNIT_NODE = \
 	%D%/unit/test_sink_fate \
 	%D%/unit/test_sink_hold \
 	%D%/unit/test_sink_options \
-	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \
 	%D%/unit/test_sink_values \
-	%D%/unit/test_sink_yield \
-	%D%/unit/test_source_channel \
-	%D%/unit/test_source_epoch \
-	%D%/unit/test_source_reader \
-	%D%/unit/test_source_record \
-	%D%/unit/test_subscription \
-	%D%/unit/test_token \
 	%D%/unit/test_unfinished \
 	%D%/unit/test_ws_budget \
 	%D%/unit/test_ws_session
 
 UNIT_IO = \
+	$(UNIT_SHARD) \
 	%D%/fault/test_log_split \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_acceptor \

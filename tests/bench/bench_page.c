@@ -5,7 +5,6 @@
  * and `wildcard`, `sparse`, `history`, `few`. Prints what it read. */
 #include "base/check.h"
 #include "src/io/log/log_page_read.h"
-#include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/replay_world.h"
@@ -101,15 +100,9 @@ static void ask(struct shard_world *w, struct log *log, const char *what)
 int main(int argc, char **argv)
 {
     struct log *log = log_of_events();
-    struct shard_world *w = shard_world_new(NULL);
-    struct shard_options options = w->shard->options;
+    struct shard_world *w = shard_world_over(log);
 
     check(argc == 2);
-    options.lookup = log_view_lookup(log);
-    options.last_place = EVENTS + FIXTURE_BATCH_MAX;
-    options.last_place -= options.last_place % FIXTURE_BATCH_MAX;
-    shard_free(w->shard);
-    w->shard = shard_new(&options);
     w->pages_per_turn = 0;
     ask(w, log, argv[1]);
     printf("%llu pages, %llu records, %llu events\n",

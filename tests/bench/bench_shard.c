@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a shard spends between a log in memory and sockets that take everything.
+/* What a shard spends between its log and sockets that take everything.
  * tests/bench/budget counts its instructions. For a profile:
  *     valgrind --tool=callgrind --toggle-collect=shard_step \
  *         --toggle-collect=shard_walk --toggle-collect=shard_next_send \

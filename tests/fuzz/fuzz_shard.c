@@ -13,7 +13,7 @@
 #define PEERS_EVER_MAX 64
 #define BATCHES_MAX 8
 #define INTAKE_BYTES_MAX 16384
-#define EVENTS_MAX 4096
+#define EVENTS_MAX 2048
 #define SENT_BYTES_MAX ((size_t)1 << 20)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -44,8 +44,6 @@ struct run {
     size_t batch_count;
     char cursor[768];
     const char *keys[4];
-    uint8_t states[EVENTS_MAX]; /* of the log's events */
-    size_t stated;
     bool draining;
     bool resumable; /* subscription ids are UUIDs */
     bool windows;   /* WebSockets ask for a publish window */
@@ -508,27 +506,21 @@ static void store(struct run *r)
 {
     struct shard_world *w = r->world;
 
-    if (r->batch_count == BATCHES_MAX || w->log_count > EVENTS_MAX / 2) {
+    if (r->batch_count == BATCHES_MAX || w->log_count > EVENTS_MAX) {
         return;
     }
     r->batches[r->batch_count++] = shard_world_store(w);
-    for (; r->stated < w->log_count; r->stated++) {
-        check(r->stated < EVENTS_MAX);
-        if (memcmp(w->log[r->stated]->channel.data, "/quiet", 6) == 0) {
-            r->states[r->stated] = EVENT_UNRETAINED;
-        }
-    }
 }
 
 /* The oldest leave their windows. */
 static void age(struct run *r)
 {
-    size_t count = pick(r, r->stated + 1);
+    struct shard_world *w = r->world;
+    uint64_t place = pick(r, w->log_count + 1) + 1;
 
-    for (size_t i = 0; i < count; i++) {
-        if (r->states[i] == EVENT_RETAINED) {
-            r->states[i] = EVENT_EXPIRED;
-        }
+    for (size_t i = 0; i < w->window_count; i++) {
+        index_expire_before(
+            log_index(w->disk), w->windows[i].name_space, place);
     }
 }
 
@@ -581,7 +573,7 @@ static void tune(struct run *r)
         w->read_bytes_max = sizes[pick(r, 5)];
         break;
     case 1:
-        w->page_bytes_max = sizes[pick(r, 5)];
+        shard_world_page_events(w, sizes[pick(r, 5)]);
         break;
     case 2:
         w->pages_per_turn = pick(r, 3) + 1;
@@ -648,7 +640,6 @@ static void begin_world(struct run *r)
         options.limits.publishes_in_flight_max = 1;
     }
     r->world = shard_world_new(&options);
-    r->world->states = r->states;
     shard_world_namespace(r->world, &r->world->namespaces, "quiet", &rules[0]);
     shard_world_namespace(r->world, &r->world->namespaces, "again", &rules[1]);
     shard_world_namespace(r->world, &r->world->namespaces, "light", &light);
@@ -666,7 +657,8 @@ static void settle(struct run *r)
     unsigned waiting;
 
     w->log_refuses = w->log_unreadable = false;
-    w->read_bytes_max = w->page_bytes_max = (size_t)1 << 20;
+    w->read_bytes_max = (size_t)1 << 20;
+    shard_world_page_events(w, 65536);
     for (size_t i = 0; i < r->who_count; i++) {
         shard_peer_allow(r->whos[i].peer, SIZE_MAX);
     }

@@ -5,11 +5,8 @@
 #ifndef TESTS_LIB_NO_LOG_H
 #define TESTS_LIB_NO_LOG_H
 
-#include "base/event/channel_start.h"
-#include "base/event/event_location.h"
 #include "cluster/replication/replication.h"
 #include "src/node/config/shard_options.h"
-#include "src/node/config/usage_lookup.h"
 #include "tests/lib/tap.h"
 
 #pragma GCC diagnostic push
@@ -118,105 +115,17 @@ static inline struct replication_options no_log(void *context)
                                         .holes = no_log_holes};
 }
 
-/* For struct usage_lookup and shard_lookup. */
-
-static inline bool no_log_names(void *context,
-                                struct map_scan *scan,
-                                struct buffer *out)
-{
-    return true;
-}
-
-static inline struct usage_channel no_log_channel(void *context,
-                                                  struct bytes channel,
-                                                  uint64_t after)
-{
-    return (struct usage_channel){0};
-}
-
-static inline void no_log_namespaces(void *context,
-                                     usage_visit *visit,
-                                     void *to)
-{
-}
-
-static inline struct usage_values no_log_values(void *context,
-                                                struct bytes channel,
-                                                uint64_t *own)
-{
-    return (struct usage_values){0};
-}
-
-static inline bool no_log_event(void *context,
-                                uint64_t place,
-                                struct usage_event *ret)
-{
-    return false;
-}
-
-static inline uint64_t no_log_next(void *context,
-                                   const struct channel_name *pattern,
-                                   uint64_t from)
-{
-    return UINT64_MAX;
-}
-
-static inline struct usage_period no_log_period(void *context, uint64_t ms)
-{
-    return (struct usage_period){.from_ms = ms};
-}
-
-static inline uint64_t no_log_dated_ms(void *context, uint64_t origin)
-{
-    return 0;
-}
-
-static inline int no_log_newest(void *context,
-                                struct bytes channel,
-                                uint64_t *place,
-                                bool *end)
-{
-    return RC_IO;
-}
-
-static inline int no_log_start(void *context,
-                               struct bytes channel,
-                               uint64_t last_place,
-                               const struct vector *origins,
-                               struct channel_start *ret)
-{
-    *ret = (struct channel_start){0};
-    return 0;
-}
+/* For struct shard_lookup. */
 
 static inline int no_log_since(void *context, uint64_t ms, struct vector *at)
 {
     return 0;
 }
 
-static inline void no_log_ended(void *context, struct ended_query *query)
-{
-}
-
-static inline void no_log_locate(void *context,
-                                 struct vector_entry name,
-                                 struct event_location *ret)
-{
-    *ret = (struct event_location){.state = EVENT_LOCATION_UNREADABLE};
-}
-
 static inline struct event *no_log_record(void *context,
                                           struct vector_entry name)
 {
     return NULL;
-}
-
-static inline bool no_log_find_key(void *context,
-                                   struct bytes channel,
-                                   struct bytes key,
-                                   struct vector_entry *ret)
-{
-    return false;
 }
 
 static inline size_t no_log_copies(void *context,

@@ -23,17 +23,6 @@ static inline void replay_give(struct shard_world *w, struct batch *batch)
     shard_world_settle(w);
 }
 
-/* The log has lost the events from that place to before `end`. */
-static inline void replay_lose(struct shard_world *w,
-                               uint64_t place,
-                               uint64_t end)
-{
-    for (; place < end; place++) {
-        event_unref(w->log[place - 1]);
-        w->log[place - 1] = NULL;
-    }
-}
-
 /* Its socket takes all that there is for it. */
 static inline void replay_drain(struct shard_peer *p)
 {

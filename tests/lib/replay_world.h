@@ -24,7 +24,7 @@ static inline struct shard_world *replay_world(void)
 
     options.limits.send_buffer_max = 4096;
     w = shard_world_new(&options);
-    w->page_bytes_max = 500;
+    shard_world_page_events(w, 9);
     w->pages_per_turn = 2;
     return w;
 }

@@ -11,20 +11,27 @@
 #include "cluster/shared/roster.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_deflate.h"
+#include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/common/limiter.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/mode/key_store.h"
-#include "tests/lib/no_log.h"
+#include "storage/log/log_state.h"
+#include "storage/upkeep/log_edit.h"
+#include "storage/upkeep/log_latest.h"
+#include "tests/lib/damage.h"
 
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ORIGIN UINT64_C(0x1234)
+#define ORIGIN UINT64_C(0x1230)
 #define SETTLE_TURNS_MAX 100000
+#define LOG_BYTES (UINT64_C(256) << 20)
+#define SHORT_RECORD_BYTES 100
 
 struct shard_world_options shard_world_defaults(void)
 {
@@ -50,121 +57,6 @@ struct shard_world_options shard_world_defaults(void)
         .auth = &auth_rules_initial,
         .intake_bytes_max = 64 << 20,
         .unfinished_bytes_max = 64 << 20};
-}
-
-static uint64_t lookup_vector(void *context, struct vector *ret)
-{
-    struct shard_world *w = context;
-
-    vector_copy(ret, &w->low);
-    (void)vector_raise(ret, w->sequencer.origin, w->sequencer.last_stored);
-    vector_merge(ret, &w->engines);
-    return w->log_count;
-}
-
-static bool lookup_knows(void *context, uint64_t origin)
-{
-    const struct shard_world *w = context;
-
-    return origin == VECTOR_FLOOR || origin == w->sequencer.origin ||
-           vector_knows(&w->low, origin);
-}
-
-void shard_world_vector_at(const struct shard_world *w,
-                           uint64_t place,
-                           struct vector *ret)
-{
-    *ret = w->low;
-    (void)vector_raise(ret, w->sequencer.origin, 0);
-    for (uint64_t i = w->first_place; i <= place && i <= w->log_count; i++) {
-        if (w->log[i - 1] != NULL) {
-            (void)vector_raise(
-                ret, w->log[i - 1]->origin, w->log[i - 1]->sequence);
-        }
-    }
-}
-
-static int lookup_vector_at(void *context, uint64_t place, struct vector *ret)
-{
-    shard_world_vector_at(context, place, ret);
-    return 0;
-}
-
-static void lookup_low_water(void *context,
-                             struct bytes channel,
-                             struct vector *ret)
-{
-    (void)channel;
-    *ret = ((struct shard_world *)context)->low;
-}
-
-/* The first event that the vector does not cover. */
-static uint64_t lookup_seek(void *context, const struct vector *after)
-{
-    struct shard_world *w = context;
-
-    for (uint64_t i = w->first_place; i <= w->log_count; i++) {
-        const struct event *event = w->log[i - 1];
-
-        if (event != NULL &&
-            event->sequence > vector_get(after, event->origin)) {
-            return i;
-        }
-    }
-    return w->log_count + 1;
-}
-
-static uint64_t lookup_taken_before(void *context, uint64_t ms)
-{
-    const struct shard_world *w = context;
-
-    (void)ms;
-    return w->taken_before;
-}
-
-static uint64_t lookup_last(void *context, struct bytes channel, uint64_t count)
-{
-    struct shard_world *w = context;
-    uint64_t first = 0;
-
-    for (uint64_t i = w->log_count; i >= w->first_place && count > 0; i--) {
-        if (w->log[i - 1] != NULL &&
-            bytes_equal(w->log[i - 1]->channel, channel)) {
-            first = i;
-            count--;
-        }
-    }
-    return first;
-}
-
-static uint64_t lookup_retained_from(void *context,
-                                     const struct channel_name *patterns,
-                                     size_t pattern_count)
-{
-    (void)context;
-    (void)patterns;
-    (void)pattern_count;
-    return 1;
-}
-
-static struct loss_report lookup_lost(void *context,
-                                      struct bytes channel,
-                                      const struct vector *after)
-{
-    const struct shard_world *w = context;
-    bool any = !vector_covers(after, &w->low);
-
-    (void)channel;
-    return (struct loss_report){.any = any, .trimmed = any};
-}
-
-static bool lookup_is_quiet(void *context,
-                            struct bytes channel,
-                            uint64_t place,
-                            const struct vector *after)
-{
-    return lookup_last(context, channel, 1) < place &&
-           !lookup_lost(context, channel, after).any;
 }
 
 static void show_cluster(void *context,
@@ -199,53 +91,51 @@ static enum shard_readiness readiness(void *context)
     return w->readiness;
 }
 
-static uint64_t lookup_covered(void *context, const struct vector *before)
+/* No test restarts on this log, so it needs no syncs. It gets no journal, whose
+ * writes would bypass the page cache. */
+static void open_log(struct shard_world *w)
 {
-    const struct shard_world *w = context;
+    const struct log_options options = {.dir = w->dir,
+                                        .bytes_max = LOG_BYTES,
+                                        .index_seed = 1,
+                                        .new_origin = ORIGIN};
 
-    (void)before;
-    return w->log_count > 0 ? w->log_count : 1;
+    (void)snprintf(w->dir, sizeof(w->dir), "%s/world-XXXXXX", tap_temp_dir());
+    tap_check(mkdtemp(w->dir) != NULL);
+    tap_equal(log_open(&w->disk, &options, NULL), 0);
+    tap_equal(mdb_env_set_flags(w->disk->env, MDB_NOSYNC, 1), 0);
+    w->disk->journaling.retry = UINT_MAX;
 }
 
-static void lookup_stored(void *context, struct vector *ret)
+static void set_window(struct shard_world *w,
+                       const char *name,
+                       uint64_t events_max,
+                       bool latest)
 {
-    (void)lookup_vector(context, ret);
+    size_t i = 0;
+
+    while (i < w->window_count &&
+           !bytes_equal_text(w->windows[i].name_space, name)) {
+        i++;
+    }
+    tap_check(i < SHARD_WORLD_NAMESPACES_MAX);
+    w->window_count += i == w->window_count;
+    w->windows[i] =
+        (struct log_window){.name_space = bytes_text(name),
+                            .channel = {.events_max = latest ? 1 : events_max,
+                                        .bytes_max = INDEX_UNLIMITED,
+                                        .latest = latest},
+                            .age_max_ms = INDEX_UNLIMITED};
+    tap_equal(log_window_change(w->disk, w->windows, w->window_count, 0, NULL),
+              0);
+    tap_equal(log_latest_elect(w->disk, NULL), 0);
 }
 
-static struct shard_lookup lookup(struct shard_world *w)
+void shard_world_retain(struct shard_world *w,
+                        const char *name,
+                        uint64_t events_max)
 {
-    static const struct usage_lookup usage = {.names = no_log_names,
-                                              .channel = no_log_channel,
-                                              .namespaces = no_log_namespaces,
-                                              .values = no_log_values,
-                                              .event = no_log_event,
-                                              .next = no_log_next,
-                                              .period = no_log_period,
-                                              .dated_ms = no_log_dated_ms};
-
-    return (struct shard_lookup){.context = w,
-                                 .vector = lookup_vector,
-                                 .knows = lookup_knows,
-                                 .low_water = lookup_low_water,
-                                 .seek = lookup_seek,
-                                 .passed = lookup_vector_at,
-                                 .taken_before = lookup_taken_before,
-                                 .last = lookup_last,
-                                 .vector_at = lookup_vector_at,
-                                 .retained_from = lookup_retained_from,
-                                 .lost = lookup_lost,
-                                 .is_quiet = lookup_is_quiet,
-                                 .covered = lookup_covered,
-                                 .stored = lookup_stored,
-                                 .usage = &usage,
-                                 .newest = no_log_newest,
-                                 .start = no_log_start,
-                                 .since = no_log_since,
-                                 .ended = no_log_ended,
-                                 .locate = no_log_locate,
-                                 .record = no_log_record,
-                                 .find_key = no_log_find_key,
-                                 .copies = no_log_copies};
+    set_window(w, name, events_max, false);
 }
 
 struct shard_rules shard_world_rules(const struct shard_world *w)
@@ -269,6 +159,12 @@ void shard_world_namespace(struct shard_world *w,
     copy->name = hash_checksum(bytes_text(name));
     (void)handler_ref(copy->handler);
     namespace_table_add(table, copy);
+    if (w->options.log == NULL) {
+        set_window(w,
+                   name,
+                   copy->history ? INDEX_UNLIMITED : 0,
+                   copy->window.channel.latest);
+    }
 }
 
 static void release_sinks(struct shard_world *w)
@@ -284,13 +180,13 @@ static void make_shard(struct shard_world *w)
     struct shard_options options = {.index = 0,
                                     .seed = 1,
                                     .random_seed = 2,
-                                    .last_place = 0,
+                                    .last_place = shard_world_last_place(w),
                                     .config = &w->config,
                                     .authority = w->authority,
                                     .intake = &w->intake,
                                     .unfinished = &w->unfinished,
                                     .responses = &w->responses,
-                                    .lookup = lookup(w),
+                                    .lookup = log_view_lookup(w->disk),
                                     .cluster = {.context = w,
                                                 .show = show_cluster,
                                                 .forget = forget_member,
@@ -324,6 +220,10 @@ struct shard_world *shard_world_new(const struct shard_world_options *options)
     crypto_sign_seed_keypair(public_key, w->secret, seed);
     w->authority = authority_new(1);
     tap_equal(authority_trust(w->authority, public_key), 0);
+    w->disk = w->options.log;
+    if (w->disk == NULL) {
+        open_log(w);
+    }
     shard_world_namespace(w, &w->namespaces, "default", NULL);
     shard_world_namespace(w, &w->namespaces, "other", NULL);
     w->intake.bytes_max = w->options.intake_bytes_max;
@@ -332,7 +232,7 @@ struct shard_world *shard_world_new(const struct shard_world_options *options)
     list_init(&w->waiting);
     sequencer_init(&w->sequencer, ORIGIN, 0, 0);
     w->first_place = 1;
-    w->page_bytes_max = (size_t)256 * 1024;
+    w->page_limits = LOG_PAGE_LIMITS(LOG_SEEK_SLACK);
     w->pages_per_turn = 16;
     w->read_bytes_max = (size_t)64 * 1024;
     w->inflate = ws_deflate_new();
@@ -342,6 +242,14 @@ struct shard_world *shard_world_new(const struct shard_world_options *options)
     make_shard(w);
     w->key = shard_world_key(w, "/*", "/*", false, 0);
     return w;
+}
+
+struct shard_world *shard_world_over(struct log *log)
+{
+    struct shard_world_options options = shard_world_defaults();
+
+    options.log = log;
+    return shard_world_new(&options);
 }
 
 static void free_peer(struct shard_peer *p)
@@ -385,6 +293,10 @@ void shard_world_free(struct shard_world *w)
     /* Whatever was charged has come back. */
     tap_equal(atomic_load(&w->intake.bytes), 0);
     free(w->log);
+    if (w->options.log == NULL) {
+        log_close(w->disk);
+        tap_remove_dir(w->dir);
+    }
     ws_deflate_free(w->inflate);
     log_page_done(&w->page);
     namespace_table_done(&w->namespaces);
@@ -501,6 +413,22 @@ static bool send_all(struct shard_world *w)
     return any;
 }
 
+void shard_world_page_events(struct shard_world *w, size_t count)
+{
+    w->page_limits.places_max = smaller(count, LOG_PAGE_PLACES_MAX);
+    w->page_limits.bytes_max =
+        smaller(count * SHORT_RECORD_BYTES, LOG_PAGE_BYTES_MAX);
+}
+
+void shard_world_read(struct shard_world *w,
+                      const struct log_page_request *request)
+{
+    log_page_read(w->disk, w->page_limits, request, &w->page);
+    tap_check(!w->page.failed);
+    w->page.failed = w->log_unreadable;
+    w->pages++;
+}
+
 static bool read_pages(struct shard_world *w)
 {
     struct log_page_request request;
@@ -600,14 +528,20 @@ bool shard_world_turn(struct shard_world *w)
     return shard_world_outputs(w) || any;
 }
 
-static void append(struct shard_world *w, struct event *event)
+static void append(struct shard_world *w, const struct batch *batch)
 {
-    if (w->log_count == w->log_capacity) {
-        w->log_capacity = w->log_capacity * 2 + 64;
+    const size_t count = batch->event_count;
+
+    if (w->log_count + count > w->log_capacity) {
+        w->log_capacity = (w->log_count + count) * 2;
         w->log = alloc_resize(w->log, w->log_capacity * sizeof(w->log[0]));
     }
-    event->place = w->log_count + 1;
-    w->log[w->log_count++] = event_ref(event);
+    log_window_now(w->disk, w->now);
+    tap_check(count == 0 ||
+              log_append(w->disk, batch->events, count, NULL) == 0);
+    for (size_t i = 0; i < count; i++) {
+        w->log[w->log_count++] = event_ref(batch->events[i]);
+    }
 }
 
 static int find_key(void *context,
@@ -616,33 +550,32 @@ static int find_key(void *context,
                     uint64_t *ret_origin,
                     uint64_t *ret_sequence)
 {
-    const struct shard_world *w = context;
-
-    for (uint64_t n = w->first_place - 1; n < w->log_count; n++) {
-        if (bytes_equal(w->log[n]->key, key) &&
-            bytes_equal(w->log[n]->channel, channel)) {
-            *ret_origin = w->log[n]->origin;
-            *ret_sequence = w->log[n]->sequence;
-            return 0;
-        }
-    }
-    return RC_NOT_FOUND;
+    return log_find_key(context, channel, key, ret_origin, ret_sequence, NULL);
 }
 
 struct batch *shard_world_store(struct shard_world *w)
 {
-    const struct sequencer_known known = {.find = find_key, .context = w};
+    const struct sequencer_known known = {.find = find_key, .context = w->disk};
     struct batch *batch = batch_new(&w->intake, 2);
 
     sequencer_fill(&w->sequencer, w->now, &w->waiting, &known, batch);
     if (w->log_refuses) {
         batch_fail(batch, PROBLEM_STORAGE);
     } else {
-        for (size_t i = 0; i < batch->event_count; i++) {
-            append(w, batch->events[i]);
-        }
+        append(w, batch);
         sequencer_stored(&w->sequencer, batch);
     }
+    return batch;
+}
+
+struct batch *shard_world_append(struct shard_world *w, struct event *event)
+{
+    struct batch *batch = batch_new(&w->intake, 2);
+
+    batch->origin = event->origin;
+    event->predecessor = log_seek_last(w->disk, event->origin);
+    batch_add_event(batch, event);
+    append(w, batch);
     return batch;
 }
 
@@ -652,29 +585,21 @@ struct batch *shard_world_record(struct shard_world *w,
                                  const char *channel,
                                  const char *content)
 {
-    struct batch *batch = batch_new(&w->intake, 2);
     struct event *event = event_new(bytes_text(channel), bytes_text(content));
 
-    event->origin = batch->origin = origin;
+    event->origin = origin;
     event->sequence = EVENT_ENGINE_BIT | number;
-    event->predecessor = vector_get(&w->engines, origin);
     event->time_ms = w->now.wall_ms;
-    tap_check(vector_set(&w->engines, origin, event->sequence));
-    append(w, event);
-    batch_add_event(batch, event);
-    return batch;
+    return shard_world_append(w, event);
 }
 
 struct batch *shard_world_skip(struct shard_world *w,
                                uint64_t origin,
                                uint64_t sequence)
 {
-    uint64_t from = vector_get(&w->low, origin);
+    uint64_t from = log_seek_last(w->disk, origin);
 
-    tap_check(vector_raise(&w->low, origin, sequence));
-    if (event_is_engine(sequence)) {
-        tap_check(vector_raise(&w->engines, origin, sequence));
-    }
+    tap_equal(log_append_skip(w->disk, origin, sequence, NULL), 0);
     return batch_new_skip(&w->intake, 2, origin, from, sequence);
 }
 
@@ -759,22 +684,50 @@ void shard_world_publish(struct shard_world *w,
 
 void shard_world_trim(struct shard_world *w, uint64_t first_place)
 {
-    for (uint64_t place = 1; place < first_place; place++) {
-        tap_check(place <= w->log_count);
-        if (w->log[place - 1] != NULL) {
-            (void)vector_raise(&w->low,
-                               w->log[place - 1]->origin,
-                               w->log[place - 1]->sequence);
-        }
-        event_unref(w->log[place - 1]);
-        w->log[place - 1] = NULL;
+    if (first_place > w->first_place) {
+        const size_t count = first_place - w->first_place;
+
+        tap_equal(log_trim(w->disk, UINT64_MAX, count, NULL), count);
+        w->first_place = first_place;
     }
-    w->first_place = first_place;
+}
+
+void shard_world_expire(struct shard_world *w, const char *name, uint64_t place)
+{
+    index_expire_before(log_index(w->disk), bytes_text(name), place);
+}
+
+static bool is_intact(uint64_t place, const struct record *r, void *context)
+{
+    (void)place, (void)r;
+    *(bool *)context = true;
+    return true;
+}
+
+void shard_world_damage(struct shard_world *w, uint64_t place)
+{
+    const struct bytes content = w->log[place - 1]->content;
+    AUTO_FREE char *text = alloc_zero(content.len + 1);
+    bool intact = false;
+
+    memcpy(text, content.data, content.len);
+    tap_check(damage_flip(w->dir, text, 0) > 0);
+    tap_equal(log_read_places(w->disk, &place, 1, is_intact, &intact, NULL), 0);
+    tap_check(!intact);
+}
+
+void shard_world_erase(struct shard_world *w, uint64_t place)
+{
+    tap_equal(log_edit_places(w->disk, LOG_EDIT_BLANK_ERASED, &place, 1, NULL),
+              1);
 }
 
 uint64_t shard_world_last_place(const struct shard_world *w)
 {
-    return w->log_count;
+    struct log_stat stat;
+
+    log_stat(w->disk, &stat);
+    return stat.last_place;
 }
 
 struct shard_peer *shard_world_connect(struct shard_world *w)

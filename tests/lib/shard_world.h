@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A world around one real shard: sockets that take as many bytes as the test
- * says, a log in memory, and a clock that the test moves. What the loop does
- * with libuv, a turn of this world does with nothing: the same inputs give the
- * same bytes.
+ * says, a real log with the node's page reader, and a clock that the test
+ * moves. What the loop does with libuv, a turn of this world does with nothing:
+ * the same inputs give the same bytes.
  *
  * The world also watches the contract: no bytes for a socket that is full or
  * closed, each close once. */
@@ -12,6 +12,7 @@
 #include "base/texts.h"
 #include "cluster/resume/resume_store.h"
 #include "proto/proxy/ip.h"
+#include "src/io/log/log_page_read.h"
 #include "src/node/commit/sequencer.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/shard/shard.h"
@@ -52,6 +53,7 @@ struct shard_world_options {
     struct texts origins;
     bool development;
     bool clustered;
+    struct log *log; /* borrowed, and only read; NULL: the world makes one */
 };
 
 struct shard_world {
@@ -87,20 +89,17 @@ struct shard_world {
 
     struct sequencer sequencer;
     struct list waiting; /* publishes on their way to the log */
-    struct event **log;  /* by place - 1; NULL: trimmed or unreadable */
+    char dir[600];
+    struct log *disk; /* the real log */
+    struct log_window windows[SHARD_WORLD_NAMESPACES_MAX];
+    size_t window_count;
+    struct event **log; /* all that the world has stored, by place - 1 */
     size_t log_count;
     size_t log_capacity;
-    uint64_t first_place;
-    struct vector low;      /* what was trimmed */
-    struct vector engines;  /* the last sequence of each partition */
-    uint64_t taken_before;  /* the place up to which all was taken long ago */
-    const uint8_t *states;  /* enum event_state by place - 1; NULL: all are
-                               retained */
-    bool log_refuses;       /* appends fail */
-    bool log_unreadable;    /* pages fail */
-    uint64_t corrupt_place; /* where a record cannot be read; 0: nowhere */
-    struct latest_marks marks; /* of pages of values */
-    size_t page_bytes_max;
+    uint64_t first_place; /* that is not trimmed */
+    bool log_refuses;     /* appends fail */
+    bool log_unreadable;  /* pages fail */
+    struct log_page_limits page_limits;
     size_t pages_per_turn;
     size_t read_bytes_max; /* of one socket in one turn */
     size_t pages;          /* read so far */
@@ -117,6 +116,7 @@ struct shard_world {
 struct shard_world_options shard_world_defaults(void);
 
 struct shard_world *shard_world_new(const struct shard_world_options *options);
+struct shard_world *shard_world_over(struct log *log); /* with defaults */
 void shard_world_free(struct shard_world *w);
 
 /* What it was made with, to be changed and given to it again. */
@@ -126,7 +126,8 @@ struct shard_rules shard_world_rules(const struct shard_world *w);
 void shard_world_change(struct shard_world *w, struct shard_rules rules);
 
 /* Add a namespace to `table`. `name` is borrowed, and `rules` is copied; NULL
- * gives it a history and nothing else. */
+ * gives it a history and nothing else. The log takes only `history` and
+ * `window.channel.latest` from the rules: see shard_world_retain(). */
 void shard_world_namespace(struct shard_world *w,
                            struct namespace_table *table,
                            const char *name,
@@ -168,13 +169,11 @@ void shard_world_settle(struct shard_world *w);
 /* Let time pass, from deadline to deadline, with a turn at each. */
 void shard_world_wait(struct shard_world *w, uint64_t ms);
 
-/* The last sequence of each origin up to `place`, including trimmed events. */
-void shard_world_vector_at(const struct shard_world *w,
-                           uint64_t place,
-                           struct vector *ret);
+/* End a page after `count` events of one channel, or about as many of a scan
+ * if they are short. */
+void shard_world_page_events(struct shard_world *w, size_t count);
 
-/* Fill `w->page` from the log in memory, for shard_page_read(). This is not the
- * node's reader: see shard_world_read.c. */
+/* Fill `w->page` for shard_page_read(). */
 void shard_world_read(struct shard_world *w,
                       const struct log_page_request *request);
 
@@ -183,8 +182,11 @@ void shard_world_publish(struct shard_world *w,
                          const char *channel,
                          const char *content);
 
-/* Store record `number` of a partition, and return its batch for
- * shard_world_give(). */
+/* Store an event that has its origin and sequence, and return its batch for
+ * shard_world_give(). The batch takes over the reference. */
+struct batch *shard_world_append(struct shard_world *w, struct event *event);
+
+/* The same for record `number` of a partition. */
 struct batch *shard_world_record(struct shard_world *w,
                                  uint64_t origin,
                                  uint64_t number,
@@ -198,6 +200,23 @@ struct batch *shard_world_skip(struct shard_world *w,
 
 /* The log lets go of all before `first_place`. */
 void shard_world_trim(struct shard_world *w, uint64_t first_place);
+
+/* Each channel of the namespace retains so many events from now on. */
+void shard_world_retain(struct shard_world *w,
+                        const char *name,
+                        uint64_t events_max);
+
+/* The namespace's events before `place` become too old. */
+void shard_world_expire(struct shard_world *w,
+                        const char *name,
+                        uint64_t place);
+
+/* Flip a bit of a record on disk, and let the log find the damage. No other
+ * event may have that record's content. */
+void shard_world_damage(struct shard_world *w, uint64_t place);
+
+/* Make a record blank, as the scrubber does for an erasure. */
+void shard_world_erase(struct shard_world *w, uint64_t place);
 
 uint64_t shard_world_last_place(const struct shard_world *w);
 

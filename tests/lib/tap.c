@@ -76,10 +76,15 @@ static int remove_entry(const char *path,
     return remove(path);
 }
 
+void tap_remove_dir(const char *path)
+{
+    (void)nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+}
+
 static void remove_temp_dir(void)
 {
     if (temp_dir[0] != '\0') {
-        (void)nftw(temp_dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+        tap_remove_dir(temp_dir);
         temp_dir[0] = '\0';
     }
 }

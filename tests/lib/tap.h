@@ -72,6 +72,9 @@ _Noreturn void tap_skip(const char *reason);
  * ends. */
 const char *tap_temp_dir(void);
 
+/* Remove a directory and its contents now. */
+void tap_remove_dir(const char *path);
+
 /* How long a test waits for one response before it reports a hang: 10 s,
  * multiplied by WEIR_TEST_TIMEOUT_SCALE. */
 unsigned tap_response_ms(void);

@@ -4,6 +4,7 @@
  */
 #include "src/node/client/shard_state.h"
 #include "src/node/replay/replay.h"
+#include "storage/upkeep/log_edit.h"
 #include "tests/lib/replay_told.h"
 
 #define SEND_BUFFER_MAX 4096 /* of a replay_world */
@@ -21,7 +22,7 @@ static struct shard_world *world(void)
 {
     struct shard_world *w = replay_world();
 
-    w->page_bytes_max = 1000;
+    shard_world_page_events(w, 18);
     return w;
 }
 
@@ -308,10 +309,16 @@ CATCHUP_CASE(a_log_that_cannot_be_read_closes_it_too)
 CATCHUP_CASE(
     records_that_are_missing_in_the_middle_or_at_the_end_are_passed_over)
 {
-    struct shard_peer *p = blocked_subscriber(w, 100);
+    static const uint64_t retired[] = {60, 61, 62, 100};
+    struct shard_peer *p = blocked_subscriber(w, 59);
 
-    replay_lose(w, 60, 63);
-    replay_lose(w, 100, 101);
+    /* The log deletes the records of a retired partition wherever they are. */
+    for (uint64_t n = 1; n <= 3; n++) {
+        shard_world_give(w, shard_world_record(w, 800, n, "/default/a", "0"));
+    }
+    replay_publish(w, "/default/a", 62, 37);
+    replay_give(w, shard_world_record(w, 800, 4, "/default/a", "0"));
+    tap_equal(log_edit_places(w->disk, LOG_EDIT_RETIRE, retired, 4, NULL), 4);
     replay_drain(p);
     tap_check(!is_behind(p));
     replay_publish(w, "/default/a", 100, 1);

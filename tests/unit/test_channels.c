@@ -2,7 +2,6 @@
 /* The surveys of GET /channels and the search of GET /explain, in a shard with
  * a real log and a clock that the test sets. */
 #include "proto/json/json_value.h"
-#include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/usage_lookup.h"
 #include "src/node/monitor/explain/explain_topic.h"
@@ -32,8 +31,7 @@ static void begin(const struct log_window *window)
     options.windows = window;
     options.window_count = window != NULL;
     the_log = fixture_open_with(&options);
-    w = shard_world_new(NULL);
-    w->shard->options.lookup = log_view_lookup(the_log);
+    w = shard_world_over(the_log);
     buffer_init(&result, SURVEY_PART_BYTES_MAX);
     sequence = 0;
 }

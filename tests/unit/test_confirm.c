@@ -271,37 +271,57 @@ CONFIRM_CASE(a_pong_to_any_later_ping_confirms_even_when_numbers_wrap)
     tap_check(confirmed(w, 0));
 }
 
+/* Two nodes have taken the same key, so readers get only one of the events. */
+static void store_duplicates(struct shard_world *w, int first)
+{
+    for (int i = 0; i < 2; i++) {
+        struct event *event;
+        char text[16];
+
+        (void)snprintf(text, sizeof(text), "\"%d:0\"", first + i);
+        event = event_new_keyed(
+            bytes_text("/default/a"), bytes_text(text), bytes_text("key"));
+        event->origin = 0x7770 + 16 * i;
+        event->sequence = event_sequence_next(0, w->now.wall_ms);
+        shard_world_give(w, shard_world_append(w, event));
+    }
+}
+
 TAP_CASE(a_replay_confirms_exactly_the_events_that_it_delivered)
 {
+    enum { EVENTS = 60, TWICE = 50 };
     static const char *const starts[] = {
         REPLAY_ALL, REPLAY_LAST(20), REPLAY_ALL ",\"batch\":true"};
-    static const uint8_t lost[] = {
-        EVENT_EXPIRED, EVENT_EXPIRED_BEFORE, EVENT_ERASED, EVENT_OTHER};
 
     for (uint64_t seed = 0; seed < 12; seed++) {
         struct shard_world *w = with_sink(replay_world());
         uint64_t random = seed;
-        uint8_t states[60];
+        const size_t expired = splitmix_below(&random, 20);
         const char *lines;
 
-        for (size_t n = 0; n < sizeof(states); n++) {
-            uint64_t pick = splitmix_next(&random) % 10;
-
-            states[n] =
-                n < 30 && pick < sizeof(lost) ? lost[pick] : EVENT_RETAINED;
+        replay_publish(w, "/default/a", 0, TWICE);
+        store_duplicates(w, TWICE);
+        replay_publish(w, "/default/a", TWICE + 2, EVENTS - TWICE - 2);
+        if (seed % 2 == 0) {
+            shard_world_expire(w, "default", expired + 1);
+        } else {
+            shard_world_retain(w, "default", EVENTS - expired);
         }
-        replay_publish(w, "/default/a", 0, sizeof(states));
-        w->states = states;
+        for (int i = 0; i < 5; i++) {
+            shard_world_erase(w,
+                              6 * (uint64_t)i + 1 + splitmix_below(&random, 6));
+        }
         lines =
             confirm_read(replay_subscriber(w, "/default/a", starts[seed % 3]));
-        for (size_t n = 0; n < sizeof(states); n++) {
+        for (size_t n = 0; n < EVENTS; n++) {
             char text[32];
 
             (void)snprintf(text, sizeof(text), "\"%zu:0", n);
             tap_equal(confirmed(w, n), strstr(lines, text) != NULL);
         }
+        tap_check(confirmed(w, TWICE) != confirmed(w, TWICE + 1));
         tap_check(w->metrics.confirmations_held > 0 &&
-                  w->metrics.confirmations_held < sizeof(states));
+                  w->metrics.confirmations_held < EVENTS);
         shard_world_free(w);
     }
 }

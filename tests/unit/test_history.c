@@ -191,8 +191,7 @@ REPLAY_CASE(damage_behind_what_has_left_is_not_told_as_retention)
     replay_page(p, 0, 1);
     replay_last_cursor((const char *)p->taken.data, "next", cursor);
     shard_world_trim(w, 3);
-    replay_lose(w, 4, 5);
-    w->corrupt_place = 4;
+    shard_world_damage(w, 4);
     replay_ask(p, "channel=/default/a&after=%s", cursor);
     shard_world_settle(w);
     replay_page(p, 3, 5);
@@ -205,8 +204,7 @@ REPLAY_CASE(a_gap_behind_events_ends_the_page_and_begins_the_next)
     char cursor[1024];
 
     replay_publish(w, "/default/a", 0, 6);
-    replay_lose(w, 4, 5);
-    w->corrupt_place = 4;
+    shard_world_damage(w, 4);
     replay_ask(p, "channel=/default/*&all=true");
     shard_world_settle(w);
     replay_page(p, 0, 3);
@@ -238,7 +236,8 @@ REPLAY_CASE(the_fullest_page_has_room_for_the_longest_cursors)
 
     for (uint64_t i = 1; i < VECTOR_ORIGINS_MAX; i++) {
         tap_check(vector_raise(&before, w->sequencer.origin + i, 1));
-        tap_check(vector_raise(&w->low, w->sequencer.origin + i, 2));
+        tap_equal(log_append_skip(w->disk, w->sequencer.origin + i, 2, NULL),
+                  0);
     }
     for (int i = 0; i < 5; i++) {
         publish_long(w, i, (1 << 20) / 5 - CURSOR_TEXT_MAX - 200);

@@ -130,15 +130,10 @@ TAP_CASE(the_last_events_are_the_last_that_are_visible)
 }
 
 /* A world, and what a shard of it over the log begins with. */
-static struct shard_options begin_over(struct log *log, uint64_t last_place)
+static struct shard_options begin_over(struct log *log)
 {
-    struct shard_options options;
-
-    w = shard_world_new(NULL);
-    options = w->shard->options;
-    options.lookup = log_view_lookup(log);
-    options.last_place = last_place;
-    return options;
+    w = shard_world_over(log);
+    return w->shard->options;
 }
 
 TAP_CASE(events_behind_a_page_of_pending_ones_are_read)
@@ -146,7 +141,7 @@ TAP_CASE(events_behind_a_page_of_pending_ones_are_read)
     struct log *log = hiding_log();
     struct shard_options options;
 
-    options = begin_over(log, HIDDEN + SHOWN);
+    options = begin_over(log);
     shard = shard_new(&options);
     tap_equal(ask(log, "channel=/default/*&limit=1000"), 7);
     shard_free(shard);
@@ -175,7 +170,7 @@ TAP_CASE(what_stands_for_what_is_gone_is_not_given_as_an_event)
     tap_equal(log_append(log, &gone, 1, NULL), 0);
     event_unref(gone);
     fixture_append(log, 10, 1, 40);
-    options = begin_over(log, 3);
+    options = begin_over(log);
     shard = shard_new(&options);
     tap_equal(ask(log, "channel=/default/*&limit=1000"), 1); /* a gap is next */
     shard_free(shard);
@@ -199,7 +194,7 @@ TAP_CASE(history_is_answered_when_the_last_record_is_damaged)
     log = fixture_open(dir);
     stat = fixture_stat(log);
     tap_equal(stat.corrupt_count, 1);
-    options = begin_over(log, stat.last_place);
+    options = begin_over(log);
     shard = shard_new(&options);
     tap_equal(ask(log, "channel=/default/a&limit=1000"), 18);
     shard_free(shard);
@@ -268,7 +263,7 @@ static bool has_gap_to_dropped(struct log *log, uint64_t after)
     CLEANUP(buffer_done) struct buffer query = {.cap = 256};
     CLEANUP(buffer_done) struct buffer to = {.cap = 256};
     struct vector at = {.count = 1, .entries = {{FIXTURE_ORIGIN, after}}};
-    struct shard_options options = begin_over(log, 9);
+    struct shard_options options = begin_over(log);
     bool found;
 
     buffer_text(&query, "channel=/default/a&after=");
@@ -469,16 +464,14 @@ static struct outcome run(struct log *log,
                           uint64_t jump_min,
                           const struct query *q)
 {
-    struct shard_options options =
-        begin_over(log, fixture_stat(log).last_place);
     struct outcome got = {0};
     struct log_page_request request;
     struct shard_peer *p;
     bool any = true;
 
+    w = shard_world_over(log);
     add_namespaces();
-    shard_free(w->shard);
-    w->shard = shard_new(&options);
+    w->page_limits.jump_min = jump_min;
     w->pages_per_turn = 0;
     p = q->transport == WEBSOCKET ? shard_world_websocket(w)
                                   : shard_world_connect(w);
@@ -486,7 +479,7 @@ static struct outcome run(struct log *log,
     while (shard_world_turn(w) || any) {
         any = shard_next_page(w->shard, &request);
         if (any) {
-            log_page_read(log, LOG_PAGE_LIMITS(jump_min), &request, &w->page);
+            shard_world_read(w, &request);
             got.read_count += w->page.read_count;
             (void)shard_page_read(w->shard, w->now, &w->page);
         }

@@ -20,12 +20,15 @@ static struct subscription *subscription_of(const struct shard_peer *p)
 /* Events are numbered from 0, in the order of the log. */
 static struct reader_trace_event event_of(const struct shard_world *w, int n)
 {
-    return (struct reader_trace_event){
-        .origin = w->log[n]->origin,
-        .sequence = w->log[n]->sequence,
-        .place = w->log[n]->place,
-        .expired = w->states != NULL && w->states[n] != EVENT_RETAINED,
-        .apis_hash = w->config.apis_hash};
+    return (struct reader_trace_event){.origin = w->log[n]->origin,
+                                       .sequence = w->log[n]->sequence,
+                                       .place = w->log[n]->place,
+                                       .expired =
+                                           index_state(log_index(w->disk),
+                                                       w->log[n]->channel,
+                                                       w->log[n]->place,
+                                                       0) != EVENT_RETAINED,
+                                       .apis_hash = w->config.apis_hash};
 }
 
 static enum reader_trace_fate fate(const struct shard_peer *p, int n)
@@ -131,19 +134,20 @@ static void replay_with_losses(uint64_t random, size_t *fates)
     int before = 1 + (int)splitmix_below(&random, 20);
     struct shard_world *w = replay_world();
     struct shard_peer *p = subscriber(w, "/default/a", REPLAY_CURSORS);
-    uint8_t states[EVENTS];
     char cursor[1024];
     const char *lines;
 
     replay_publish(w, "/default/a", 0, before);
     replay_last_cursor(shard_peer_lines(p), "cursor", cursor);
-    replay_publish(w, "/default/a", before, EVENTS - before);
-    for (size_t i = 0; i < EVENTS; i++) {
-        states[i] = splitmix_below(&random, 3) > 0 ? EVENT_RETAINED
-                    : start != NULL                ? EVENT_EXPIRED_BEFORE
-                                                   : EVENT_EXPIRED;
+    for (int n = before; n < EVENTS; n++) {
+        char own[32];
+
+        /* Only the busy channel exceeds its window. */
+        (void)snprintf(own, sizeof(own), "/default/c%d", n);
+        replay_publish(
+            w, splitmix_below(&random, 3) > 0 ? own : "/default/a", n, 1);
     }
-    w->states = states;
+    shard_world_retain(w, "default", 2);
     w->config.apis_hash = 1;
     p = shard_world_websocket(w);
     if (start != NULL) {
@@ -154,7 +158,7 @@ static void replay_with_losses(uint64_t random, size_t *fates)
     shard_world_settle(w);
     lines = shard_peer_lines(p);
     compare(p, lines, fates);
-    w->states = NULL; /* a larger window has regained all */
+    shard_world_retain(w, "default", EVENTS); /* it regains all */
     w->config.apis_hash++;
     compare(p, lines, fates);
     shard_world_free(w);

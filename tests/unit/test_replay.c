@@ -88,6 +88,7 @@ REPLAY_CASE(the_last_of_a_wildcard_are_looked_for_a_page_at_a_time)
     replay_publish(w, "/default/a", 0, 10);
     replay_publish(w, "/other/b", 0, 200);
     w->pages_per_turn = 1;
+    w->page_limits.jump_min = 0; /* it reads the other channel's records */
     p = replay_subscriber(w, "/default/*", REPLAY_LAST(5));
     (void)shard_world_turn(w);
     /* Those beside which it is looked for are not kept waiting. */
@@ -197,8 +198,14 @@ REPLAY_CASE(since_a_time_is_what_came_then_and_later)
 
 REPLAY_CASE(what_was_taken_before_is_not_of_the_last_seconds_whatever_its_name)
 {
-    replay_publish(w, "/default/a", 0, 6);
-    w->taken_before = 4;
+    struct event *early =
+        event_new(bytes_text("/default/a"), bytes_text("\"3:\""));
+
+    early->origin = 0x7770;
+    early->sequence = event_sequence_next(0, w->now.wall_ms + 60000);
+    shard_world_give(w, shard_world_append(w, early));
+    shard_world_wait(w, 10000);
+    replay_publish(w, "/default/a", 4, 2);
     replay_gets(
         replay_subscriber(w, "/default/a", "\"replay\":{\"seconds\":5}"), 4, 6);
 }
@@ -610,6 +617,7 @@ REPLAY_CASE(a_channel_without_missed_events_needs_no_page_of_the_log)
     const char *members;
 
     replay_publish(w, "/default/a", 0, 3);
+    replay_publish(w, "/default/b", 0, LOG_SEEK_SLACK); /* seeks are inexact */
     members = replay_from(cursor_ahead(w, 0));
     replay_publish(w, "/default/b", 0, 50);
     p = replay_subscriber(w, "/default/a", members);

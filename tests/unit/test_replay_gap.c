@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What subscriptions that begin in the past are told they have missed. */
+#include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/subscription.h"
+#include "storage/upkeep/log_evict.h"
 #include "tests/lib/replay_told.h"
-
-#define KEPT EVENT_RETAINED
-#define LEFT EVENT_EXPIRED
-#define BEFORE EVENT_EXPIRED_BEFORE
 
 /* A node that has left for good, whose events nobody has any more. */
 #define GONE_NODE 0x7777
@@ -45,13 +44,11 @@ static void publish_first(struct shard_world *w, int count, char cursor[1024])
     replay_last_cursor(shard_peer_lines(p), "cursor", cursor);
 }
 
-/* A world with ten events in these states, and a cursor from before them. */
-static struct shard_world *lossy_world(const uint8_t states[64],
-                                       char cursor[1024])
+/* A world with ten events, and a cursor from before them. */
+static struct shard_world *world_of_ten(char cursor[1024])
 {
     struct shard_world *w = replay_world();
 
-    w->states = states;
     publish_first(w, 0, cursor);
     replay_publish(w, "/default/a", 0, 10);
     return w;
@@ -60,13 +57,10 @@ static struct shard_world *lossy_world(const uint8_t states[64],
 /* The same where nothing is kept. */
 static struct shard_world *forgetful_world(char cursor[1024])
 {
-    static uint8_t states[64];
     const struct namespace_rules rules = {.history = false};
-    struct shard_world *w;
+    struct shard_world *w = world_of_ten(cursor);
 
-    memset(states, EVENT_UNRETAINED, sizeof(states));
-    w = lossy_world(states, cursor);
-    w->page_bytes_max = 4096; /* a gap ends with the page */
+    shard_world_page_events(w, 64); /* a gap ends with the page */
     namespace_table_done(&w->namespaces);
     shard_world_namespace(w, &w->namespaces, "default", &rules);
     return w;
@@ -74,8 +68,17 @@ static struct shard_world *forgetful_world(char cursor[1024])
 
 static void skip_gone_node(struct shard_world *w)
 {
-    tap_check(vector_raise(&w->low, GONE_NODE, 50));
-    shard_world_give(w, batch_new_skip(&w->intake, 1, GONE_NODE, 0, 50));
+    shard_world_give(w, shard_world_skip(w, GONE_NODE, 50));
+}
+
+static struct batch *store_of_gone_node(struct shard_world *w)
+{
+    struct event *event =
+        event_new(bytes_text("/default/a"), bytes_text("\"of another node\""));
+
+    event->origin = GONE_NODE;
+    event->sequence = 50;
+    return shard_world_append(w, event);
 }
 
 /* The last gap that it was told of begins there. */
@@ -204,7 +207,7 @@ static struct vector newest_cursor(struct shard_peer *p, char ret[1024])
 REPLAY_CASE(what_the_log_has_pruned_is_in_no_later_cursor)
 {
     struct shard_peer *p;
-    struct vector have = {0};
+    struct log_visible visible = {.all = true};
     struct vector at;
     char cursor[1024];
 
@@ -213,10 +216,11 @@ REPLAY_CASE(what_the_log_has_pruned_is_in_no_later_cursor)
     replay_publish(w, "/default/a", 0, 2);
     at = newest_cursor(p, cursor);
     tap_check(vector_knows(&at, GONE_NODE));
-    vector_remove(&w->low, GONE_NODE);
-    (void)vector_raise(&w->low, VECTOR_FLOOR, 50);
-    (void)vector_raise(&have, VECTOR_FLOOR, 50);
-    shard_world_give(w, batch_new_prune(&w->intake, 1, &have));
+    tap_equal(log_prune(w->disk, &(struct log_nodes){0}, 0, 1, NULL), 1);
+    visible.place = shard_world_last_place(w);
+    log_seek_vector(w->disk, &visible.vector);
+    log_visible_set(w->disk, &visible);
+    shard_world_give(w, batch_new_prune(&w->intake, 1, &visible.vector));
     replay_publish(w, "/default/a", 2, 3);
     at = newest_cursor(p, cursor);
     tap_check(!vector_knows(&at, GONE_NODE));
@@ -243,13 +247,13 @@ REPLAY_CASE(a_slow_subscriber_with_cursors_is_told_of_a_gap_and_not_closed)
 
 TAP_CASE(what_left_the_window_is_one_exact_gap_on_both_ways_to_read)
 {
-    static const uint8_t states[64] = {LEFT, LEFT, LEFT, LEFT};
-
     for (int i = 0; i < 2; i++) {
         char cursor[1024];
-        struct shard_world *w = lossy_world(states, cursor);
-        struct shard_peer *p = come_back(w, channels[i], cursor);
+        struct shard_world *w = world_of_ten(cursor);
+        struct shard_peer *p;
 
+        shard_world_expire(w, "default", 5);
+        p = come_back(w, channels[i], cursor);
         replay_is_told(p, "retention:4 4-9");
         gap_is_after(p, cursor);
         tap_equal(w->metrics.gaps, 1);
@@ -257,28 +261,32 @@ TAP_CASE(what_left_the_window_is_one_exact_gap_on_both_ways_to_read)
     }
 }
 
-TAP_CASE(a_gap_in_the_middle_of_a_scan_stands_where_it_belongs)
+REPLAY_CASE(a_gap_in_the_middle_of_a_scan_stands_where_it_belongs)
 {
-    static const uint8_t states[64] = {KEPT, KEPT, LEFT, LEFT, KEPT, LEFT};
+    struct shard_peer *p;
     char cursor[1024];
-    struct shard_world *w = lossy_world(states, cursor);
-    struct shard_peer *p = come_back(w, "/default/*", cursor);
 
+    shard_world_retain(w, "default", 4);
+    publish_first(w, 0, cursor);
+    replay_publish(w, "/default/a", 0, 2);
+    replay_publish(w, "/default/b", 2, 2);
+    replay_publish(w, "/default/a", 4, 1);
+    replay_publish(w, "/default/b", 5, 5);
+    p = come_back(w, "/default/*", cursor);
     replay_is_told(p, "0-1 retention:2 4 retention:1 6-9");
     tap_equal(w->metrics.gaps, 2);
 
     /* The end of a gap is a cursor like any other. */
     replay_last_cursor((const char *)p->taken.data, "to", cursor);
     replay_is_told(come_back(w, "/default/*", cursor), "6-9");
-    shard_world_free(w);
 }
 
 TAP_CASE(who_asks_for_what_the_window_holds_misses_nothing_that_had_left)
 {
-    static const uint8_t states[64] = {BEFORE, BEFORE, BEFORE, BEFORE};
     char cursor[1024];
-    struct shard_world *w = lossy_world(states, cursor);
+    struct shard_world *w = world_of_ten(cursor);
 
+    shard_world_retain(w, "default", 6);
     replay_is_told(subscriber(w, "/default/*", REPLAY_ALL), "4-9");
     tap_equal(w->metrics.gaps, 0);
 
@@ -342,34 +350,38 @@ REPLAY_CASE(a_skip_gives_nobody_what_was_there_before_it_subscribed)
  * origins stand in another order. */
 REPLAY_CASE(what_cannot_be_read_is_told_also_when_what_follows_was_seen)
 {
-    struct shard_peer *p = subscriber(w, "/default/a", REPLAY_CURSORS);
-    char cursor[1024];
+    CLEANUP(buffer_done) struct buffer cursor = {.cap = CURSOR_TEXT_MAX};
+    struct vector at = {0};
 
-    replay_publish(w, "/default/a", 0, 1);
-    skip_gone_node(w);
-    replay_publish(w, "/default/a", 1, 1);
-    replay_last_cursor(shard_peer_lines(p), "cursor", cursor);
-    replay_publish(w, "/default/a", 2, 4);
-    replay_lose(w, 4, 5);
-    w->corrupt_place = 4;
-    w->log[4]->origin = GONE_NODE;
-    w->log[4]->sequence = 50;
-    replay_is_told(come_back(w, "/default/a", cursor), "2 corrupt 5");
+    replay_publish(w, "/default/a", 0, 4);
+    replay_give(w, store_of_gone_node(w));
+    replay_publish(w, "/default/a", 5, 1);
+    shard_world_damage(w, 4);
+    tap_check(vector_raise(&at, w->log[1]->origin, w->log[1]->sequence));
+    tap_check(vector_raise(&at, GONE_NODE, 50));
+    cursor_print(&at, &cursor);
+    buffer_u8(&cursor, 0);
+    replay_is_told(come_back(w, "/default/a", (const char *)cursor.data),
+                   "2 corrupt 5");
 }
 
 REPLAY_CASE(a_skip_of_a_damaged_pending_event_is_a_gap_for_later_readers)
 {
     struct shard_peer *live;
     struct shard_peer *replaying;
+    struct log_visible visible = {.place = 5};
 
-    replay_publish(w, "/default/b", 0, 2);
+    batch_unref(store_of_gone_node(w));
+    replay_publish(w, "/default/b", 0, 1);
     replay_publish(w, "/default/a", 0, 3);
+    vector_copy(&visible.vector, &w->shard->fanout->vector);
+    log_visible_set(w->disk, &visible);
     live = subscriber(w, "/default/a", REPLAY_CURSORS);
     w->pages_per_turn = 0;
     replaying = subscriber(w, "/default/a", "\"replay\":{\"last\":2}");
-    w->corrupt_place = 1;
-    w->log[0]->origin = GONE_NODE;
-    w->log[0]->sequence = 50;
+    shard_world_damage(w, 1);
+    tap_check(vector_raise(&visible.vector, GONE_NODE, 50));
+    log_visible_set(w->disk, &visible);
     shard_world_give(w, batch_new_skip(&w->intake, 1, GONE_NODE, 0, 50));
     replay_go_on(w);
     replay_is_told(live, "corrupt");
@@ -381,9 +393,8 @@ REPLAY_CASE(what_cannot_be_read_is_told_once_before_an_erased_event)
     struct shard_peer *p;
 
     replay_publish(w, "/default/a", 0, 6);
-    replay_lose(w, 4, 5);
-    w->corrupt_place = 4;
-    event_make_blank(w->log[4], EVENT_BLANK_ERASED);
+    shard_world_damage(w, 4);
+    shard_world_erase(w, 5);
     p = subscriber(w, "/default/a", REPLAY_ALL);
     replay_is_told(p, "0-2 corrupt erased:1 5");
 }
@@ -393,7 +404,7 @@ REPLAY_CASE(a_wildcard_that_meets_the_present_without_its_last_event_is_told)
     struct shard_peer *p;
 
     replay_publish(w, "/default/a", 0, 10);
-    replay_lose(w, 10, 11);
+    shard_world_damage(w, 10);
     p = subscriber(w, "/default/*", REPLAY_ALL);
     replay_is_told(p, "0-8 corrupt");
     replay_publish(w, "/default/a", 10, 2);
@@ -409,7 +420,7 @@ REPLAY_CASE(a_wildcard_that_goes_live_before_what_is_on_its_way_is_told_as_well)
     struct batch *batch;
 
     replay_publish(w, "/default/a", 0, 10);
-    replay_lose(w, 10, 11);
+    shard_world_damage(w, 10);
     batch = replay_store(w, 10, 1);
     p = subscriber(w, "/default/*", REPLAY_ALL);
     replay_give(w, batch);
@@ -417,31 +428,50 @@ REPLAY_CASE(a_wildcard_that_goes_live_before_what_is_on_its_way_is_told_as_well)
     tap_equal(w->metrics.gaps, 1);
 }
 
+static int choose_evicted(struct log_edit *edit, void *context)
+{
+    return log_evict(edit, context);
+}
+
+/* Replace the namespace's first `count` events with a stand-in, as a full log
+ * does. */
+static void evict(struct shard_world *w, const char *name, size_t count)
+{
+    struct log_evict e = {0};
+    const struct log_edit_pass pass = {.choose = choose_evicted, .context = &e};
+
+    log_evict_init(&e, count);
+    e.heavy = (struct index_heavy){.name_space = bytes_text(name), .from = 1};
+    e.count_max = count;
+    e.bytes_max = UINT64_MAX;
+    tap_equal(log_edit(w->disk, &pass, NULL), count);
+    log_evict_settle(w->disk, &e);
+    log_evict_done(&e);
+}
+
 /* What stands for them has the place of the last, which is on its way. */
 TAP_CASE(what_is_gone_behind_the_shard_is_told_also_when_more_is_gone_before_it)
 {
     static const struct {
-        const char *gone;
+        const char *name_space;
+        const char *channel;
         const char *told;
         int gaps;
-    } cases[] = {{"/default", "retention 5", 1}, {"/other", "5", 0}};
+    } cases[] = {{"default", "/default/a", "retention 5-6", 1},
+                 {"other", "/other/a", "6", 0}};
 
     for (int i = 0; i < 2; i++) {
         struct shard_world *w = replay_world();
-        struct event *gone =
-            event_new(bytes_text(cases[i].gone), (struct bytes){0});
         struct shard_peer *p;
         struct batch *batch;
 
-        replay_publish(w, "/default/a", 0, 5);
-        batch = replay_store(w, 5, 1);
-        gone->gone = true;
-        gone->place = 6;
-        gone->origin = w->log[5]->origin;
-        gone->sequence = w->log[5]->sequence;
-        replay_lose(w, 1, 7);
-        w->log[5] = gone;
+        replay_publish(w, cases[i].channel, 0, 5);
+        shard_world_publish(w, cases[i].channel, "\"5:\"");
+        batch = replay_store(w, 6, 1);
+        w->pages_per_turn = 0;
         p = subscriber(w, "/default/*", REPLAY_ALL);
+        evict(w, cases[i].name_space, 6);
+        replay_go_on(w);
         replay_give(w, batch);
         replay_is_told(p, "%s", cases[i].told);
         tap_equal(w->metrics.gaps, cases[i].gaps);

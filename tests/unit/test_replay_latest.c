@@ -6,7 +6,7 @@
 #include "tests/lib/replay_world.h"
 #include "tests/lib/resume_talk.h"
 
-/* The world's log has no index of values, so it reads no pages. */
+/* Its turns read no pages, so that a case can look at the first request. */
 static struct shard_world *new_world(void)
 {
     struct shard_world *w = shard_world_new(NULL);

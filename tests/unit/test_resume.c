@@ -374,14 +374,13 @@ RESUME_CASE(a_frozen_home_delays_a_subscribe_by_less_than_a_second)
 
 RESUME_CASE(an_event_that_expires_during_the_lookup_still_arrives)
 {
-    static uint8_t states[] = {EVENT_EXPIRED, EVENT_RETAINED};
     struct shard_peer *p;
 
     (void)frozen_peer(w, 16);
     p = join(w, ID);
     publish(w, "1");
     publish(w, "2");
-    w->states = states;
+    shard_world_retain(w, "kept", 1);
     shard_world_wait(w, RESUME_LOOKUP_MS + 300);
     receives(p, SUBSCRIBED(ID) DATA(ID, "1") DATA(ID, "2"));
 }

@@ -122,7 +122,7 @@ static uint64_t feed_origin(const struct cell *c, size_t partition)
 /* The next record of a partition, with the content "NUMBER:". */
 static void record(struct cell *c, uint64_t origin, const char *channel, int n)
 {
-    uint64_t last = vector_get(&c->w->engines, origin) & ~EVENT_ENGINE_BIT;
+    uint64_t last = log_seek_last(c->w->disk, origin) & ~EVENT_ENGINE_BIT;
     char text[16];
 
     (void)snprintf(text, sizeof(text), "\"%d:\"", n);

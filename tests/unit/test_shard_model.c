@@ -635,7 +635,7 @@ static void run_seed(uint64_t seed, size_t steps)
     options.intake_bytes_max = 60000 + below(m, 200000);
     options.compression = chance(m, 2);
     m->world = shard_world_new(&options);
-    m->world->page_bytes_max = 1000 + below(m, 60000);
+    shard_world_page_events(m->world, 10 + below(m, 60000) / 100);
     fill_covers(m);
     for (size_t i = 0; i < steps; i++) {
         step(m);

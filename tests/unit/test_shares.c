@@ -134,7 +134,8 @@ SHARD_CASE(the_replays_of_one_user_take_one_turn_together)
         shard_world_settle(w);
         peers[i] = shard_world_websocket(w);
     }
-    w->page_bytes_max = w->pages_per_turn = 1;
+    shard_world_page_events(w, 1);
+    w->pages_per_turn = 1;
     for (int i = 0; i <= SOCKETS; i++) {
         replay_subscribe(peers[i], channels[i], "\"replay\":{\"all\":true}");
     }

@@ -54,10 +54,10 @@ TAP_CASE(the_settings_of_webhooks_are_refused_with_an_engine)
     tap_check(refused(SINK("s", "/a/*", TO("a b")), "letters"));
 }
 
-static struct engine_record record_of(struct shard_world *w,
-                                      const char *channel,
-                                      uint64_t sequence,
-                                      char ret_id[TEXT_UUID_LEN + 1])
+static struct engine_record produced(struct shard_world *w,
+                                     const char *channel,
+                                     uint64_t sequence,
+                                     char ret_id[TEXT_UUID_LEN + 1])
 {
     const struct sink_record r = {.shard = w->shard, .name = "s"};
     struct backend *backend = backend_new(
@@ -92,7 +92,7 @@ SHARD_CASE(a_record_has_the_channel_without_the_api_and_the_identifier)
 {
     char id[TEXT_UUID_LEN + 1];
     struct engine_record record =
-        record_of(w, "/weirbo7nku73kslt6u7buvqd2g.a/b", 7, id);
+        produced(w, "/weirbo7nku73kslt6u7buvqd2g.a/b", 7, id);
 
     tap_equal_text(record.key, "/a/b");
     tap_equal_text(record.value, "[1]");
@@ -104,7 +104,7 @@ SHARD_CASE(a_record_has_the_channel_without_the_api_and_the_identifier)
 SHARD_CASE(a_gap_is_a_record_without_a_channel)
 {
     char id[TEXT_UUID_LEN + 1];
-    struct engine_record record = record_of(w, "", 7, id);
+    struct engine_record record = produced(w, "", 7, id);
     struct bytes value;
 
     tap_check(has_header(&record, SINK_CALL_GAP, "true"));
@@ -122,13 +122,13 @@ SHARD_CASE(after_a_rewind_the_engine_takes_old_events_for_new_ones)
     shard_world_settle(w);
     old = w->log[0]->sequence;
     sink_call_rewind(&r);
-    first = record_of(w, "/a", old, id);
+    first = produced(w, "/a", old, id);
     tap_check(!bytes_equal_text(first.unique, id));
     tap_check(has_header(&first, ENGINE_RECORD_IDENTIFIER, id));
-    tap_check(bytes_equal(record_of(w, "/a", old, id).unique, first.unique));
+    tap_check(bytes_equal(produced(w, "/a", old, id).unique, first.unique));
     sink_call_rewind(&r);
-    tap_check(!bytes_equal(record_of(w, "/a", old, id).unique, first.unique));
-    first = record_of(w, "/a", old + 1, id);
+    tap_check(!bytes_equal(produced(w, "/a", old, id).unique, first.unique));
+    first = produced(w, "/a", old + 1, id);
     tap_equal_text(first.unique, id);
 }
 

@@ -242,7 +242,7 @@ MODEL_CASE(events_before_the_start_are_sent_by_a_rewind)
                    "\"action\":\"rewind\",\"time_ms\":%llu",
                    (unsigned long long)m->w->now.wall_ms - 5000);
     (void)model_publish(m, 0, MODEL_WELL, 0);
-    (void)m->w->shard->options.lookup.vector(m->w, &present);
+    log_seek_vector(m->w->disk, &present);
     sink_record_remove(&m->record, SINK_RECORD_CURSOR, "");
     sink_record_put_begin(&m->record, &present);
     sink_table_begin(m->w->shard);

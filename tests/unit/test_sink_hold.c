@@ -157,12 +157,14 @@ HOLD_CASE(events_behind_a_full_queue_do_not_wait_twice)
 static void produce(struct model *m, uint64_t time_ms)
 {
     char content[32];
-    struct batch *batch;
+    struct event *event;
 
     (void)snprintf(content, sizeof(content), "{\"n\":%zu}", ++m->count);
-    batch = shard_world_record(m->w, 64, m->count, "/default/c0", content);
-    m->w->log[m->count - 1]->time_ms = time_ms;
-    shard_world_give(m->w, batch);
+    event = event_new(bytes_text("/default/c0"), bytes_text(content));
+    event->origin = 64;
+    event->sequence = EVENT_ENGINE_BIT | m->count;
+    event->time_ms = time_ms;
+    shard_world_give(m->w, shard_world_append(m->w, event));
 }
 
 HOLD_CASE(an_event_with_a_wrong_time_counts_from_its_arrival)

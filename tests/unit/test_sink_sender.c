@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A whole sink against a model of its receiver. All times are simulated. */
 #include "src/node/sink/sink_table.h"
+#include "storage/upkeep/log_partition.h"
 #include "tests/lib/sink_model.h"
 
 #define SECOND UINT64_C(1000)
@@ -456,10 +457,7 @@ TAP_CASE(the_rate_limit_spaces_requests_and_retries)
 
 MODEL_CASE(an_idle_sink_gets_events_that_leave_their_window_at_once)
 {
-    static const uint8_t expired[] = {
-        EVENT_EXPIRED, EVENT_EXPIRED, EVENT_EXPIRED};
-
-    m->w->states = expired;
+    shard_world_expire(m->w, "default", 4);
     publish_many(m, 3, 1);
     model_run(m, SECOND);
     tap_check(model_taken_count(m) == 3 && m->gaps == 0);
@@ -662,13 +660,16 @@ MODEL_CASE(a_skip_of_a_partition_is_no_gap_for_other_namespaces)
     tap_equal(m->gaps, 0);
 }
 
-static void forget_partition(struct model *m, uint64_t origin)
+/* The log forgets the one partition whose records are all trimmed. */
+static void forget_partition(struct model *m)
 {
+    struct log_retired retired;
     struct vector have;
 
-    vector_remove(&m->w->engines, origin);
-    vector_remove(&m->w->low, origin);
-    (void)m->w->shard->options.lookup.vector(m->w, &have);
+    log_partition_set(m->w->disk, NULL, 0);
+    tap_equal(log_partition_retire(m->w->disk, &retired, NULL), 0);
+    tap_equal(retired.forgotten, 1);
+    log_seek_vector(m->w->disk, &have);
     shard_world_give(m->w, batch_new_prune(&m->w->intake, 2, &have));
     shard_world_settle(m->w);
 }
@@ -693,7 +694,10 @@ static size_t gaps_after(bool worked, uint64_t last, bool forgets)
     m->w->shard->sinks = NULL;
     m->w->pages_per_turn = 0;
     if (last > 1) {
-        shard_world_give(m->w, shard_world_record(m->w, 800, 2, "/a/b", "1"));
+        /* Until it forgets them, the log knows the lost records' channels. */
+        const char *channel = forgets ? "/a/b" : "/default/c0";
+
+        shard_world_give(m->w, shard_world_record(m->w, 800, 2, channel, "1"));
         shard_world_settle(m->w);
     }
     for (int step = 0; step < 2; step++) {
@@ -703,7 +707,7 @@ static size_t gaps_after(bool worked, uint64_t last, bool forgets)
         } else {
             shard_world_trim(m->w, last + 1);
             if (forgets) {
-                forget_partition(m, 800);
+                forget_partition(m);
             }
         }
     }
@@ -745,7 +749,8 @@ MODEL_CASE(the_cursor_sheds_partitions_that_the_log_has_forgotten)
     model_run(m, 10 * SECOND);
     tap_check(sink_record_cursor(&m->record, &cursor));
     tap_equal(cursor.at.count, 3);
-    forget_partition(m, 800);
+    shard_world_trim(m->w, 3);
+    forget_partition(m);
     pass_record(m, 816);
     model_run(m, 10 * SECOND);
     tap_check(sink_record_cursor(&m->record, &cursor));

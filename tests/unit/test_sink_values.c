@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A whole sink of one channel's values, in simulated time. The world's log has
- * no index of values, so a replay gives it every event of the channel. */
+/* A whole sink of a namespace's values, in simulated time. */
 #include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
 #include "proto/json/json.h"
@@ -18,7 +17,7 @@
 
 static const char definition[] =
     "{\"name\":\"s\",\"url\":\"http://receiver\",\"format\":\"json\","
-    "\"channels\":[\"" CHANNEL "\"],\"headers\":[],\"secrets\":[],"
+    "\"channels\":[\"/v/*\"],\"headers\":[],\"secrets\":[],"
     "\"timeout_ms\":1000,\"concurrency_max\":1,\"batch_events_max\":9,"
     "\"batch_bytes_max\":9000,\"batch_wait_ms\":0,\"retry_min_ms\":100,"
     "\"retry_max_ms\":100,\"tries_max\":2,\"parked_max\":9}";
@@ -96,10 +95,18 @@ static void expect(struct shard_world *w, uint64_t ms, const char *wanted)
     tap_equal_text(buffer_view(&got), wanted);
 }
 
+static void deliver_to(struct shard_world *w,
+                       const char *channel,
+                       const char *value,
+                       const char *got)
+{
+    shard_world_publish(w, channel, value);
+    expect(w, 2 * SECOND, got);
+}
+
 static void deliver(struct shard_world *w, const char *value, const char *got)
 {
-    shard_world_publish(w, CHANNEL, value);
-    expect(w, 2 * SECOND, got);
+    deliver_to(w, CHANNEL, value, got);
 }
 
 static struct vector saved_cursor(struct shard_world *w)
@@ -179,7 +186,6 @@ VALUES_CASE(a_channel_is_sent_again_a_minute_after_a_request_without_response)
     }
     status = 200;
     deliver(w, "2", "1 2 ");
-    w->states = (const uint8_t[]){EVENT_OUTDATED, EVENT_RETAINED};
     expect(w, SINK_VALUES_LATE_MS - 4 * SECOND, "");
     expect(w, 4 * SECOND, "2 ");
     expect(w, 2 * SINK_VALUES_LATE_MS, "");
@@ -188,8 +194,8 @@ VALUES_CASE(a_channel_is_sent_again_a_minute_after_a_request_without_response)
 VALUES_CASE(the_holder_goes_back_to_the_minimum_of_other_nodes_cursors)
 {
     deliver(w, "1", "1 ");
-    deliver(w, "2", "2 ");
-    deliver(w, "3", "3 ");
+    deliver_to(w, "/v/b", "2", "2 ");
+    deliver_to(w, "/v/c", "3", "3 ");
     put_limit(w, "a", 2);
     put_limit(w, "b", 1);
     put_limit(w, "c", 3);
@@ -200,31 +206,38 @@ VALUES_CASE(the_holder_goes_back_to_the_minimum_of_other_nodes_cursors)
 VALUES_CASE(a_damaged_record_resets_the_sink_once)
 {
     deliver(w, "1", "1 ");
-    shard_world_publish(w, "/default/a", "0");
-    deliver(w, "2", "2 ");
-    w->corrupt_place = 2;
+    deliver_to(w, "/v/c", "\"damaged\"", "\"damaged\" ");
+    deliver_to(w, "/v/b", "2", "2 ");
+    shard_world_damage(w, 2);
     put_limit(w, "a", 1);
     expect(w, 10 * SECOND, "gap 1 2 ");
     tap_equal(sink_record_get(RECORD(w), SINK_RECORD_RESET, "", NULL), 0);
 }
 
-/* The log forgets the removal at `place` after the first page of a reset. */
-static void forget_in_snapshot(uint64_t place, const char *wanted)
+/* The log forgets a removal after the first page of a reset. The removal is
+ * older or newer than the reset's gap. */
+static void forget_in_snapshot(bool newer, const char *wanted)
 {
     struct shard_world *w = new_world();
     struct log_page_request request;
 
     deliver(w, "1", "1 ");
-    deliver(w, "2", "2 ");
+    deliver_to(w, "/v/b", "2", "2 ");
+    if (!newer) {
+        deliver_to(w, "/v/d", "null", "null ");
+    }
     w->pages_per_turn = 0;
-    w->page_bytes_max = 1;
+    shard_world_page_events(w, 1);
     sink_record_put(RECORD(w), SINK_RECORD_RESET, "", bytes_text("retention"));
     expect(w, 2 * SECOND, "gap ");
     tap_check(shard_next_page(w->shard, &request));
     shard_world_read(w, &request);
     (void)shard_page_read(w->shard, w->now, &w->page);
-    deliver(w, "3", "1 ");
-    w->marks.forgotten = place;
+    if (newer) {
+        shard_world_publish(w, "/v/d", "null");
+    }
+    deliver_to(w, "/v/c", "3", "1 ");
+    shard_world_trim(w, 4);
     w->pages_per_turn = 1;
     expect(w, 10 * SECOND, wanted);
     shard_world_free(w);
@@ -232,8 +245,8 @@ static void forget_in_snapshot(uint64_t place, const char *wanted)
 
 TAP_CASE(a_reset_starts_again_only_for_a_removal_that_is_newer_than_its_gap)
 {
-    forget_in_snapshot(2, "2 3 ");
-    forget_in_snapshot(3, "gap 1 2 3 ");
+    forget_in_snapshot(false, "2 3 ");
+    forget_in_snapshot(true, "gap 1 2 3 ");
 }
 
 VALUES_CASE(a_reset_that_another_node_owes_is_delivered_after_an_outage)
