@@ -281,6 +281,7 @@ UNIT_SHARD = \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
 	%D%/unit/test_replay_latest \
+	%D%/unit/test_replay_share \
 	%D%/unit/test_reader_trace \
 	%D%/unit/test_explain_report \
 	%D%/unit/test_scope \
