@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A scratch directory for programs in Go, Java, PHP and Ruby. It uses Debian's
-tools, holds their caches, and downloads nothing."""
+"""A scratch directory for programs in Go, Java, PHP and Ruby. It uses the
+tools on PATH, holds their caches, and downloads nothing."""
 import contextlib
 import json
 import os
@@ -23,25 +23,25 @@ JAVA = ("java -XX:-UsePerfData -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "
 GSON = "/usr/share/java/gson.jar"
 # The manual's file, its driver, their tools, and the command that runs them.
 LANGUAGES = {
-    "go": ("weir.go", "driver.go", ["/usr/bin/go"],
+    "go": ("weir.go", "driver.go", ["go"],
            "mkdir weir; mv weir.go weir; go mod init example 2>/dev/null; "
            "go build; exec ./example"),
-    "java": ("Weir.java", "Driver.java", ["/usr/bin/javac", GSON],
+    "java": ("Weir.java", "Driver.java", ["javac", GSON],
              f"{JAVA} -m jdk.compiler/com.sun.tools.javac.Main -cp {GSON} "
              f"*.java; exec {JAVA} -cp {GSON}:. Driver"),
-    "php": ("weir.php", "driver.php", ["/usr/bin/php"], "exec php driver.php"),
-    "ruby": ("weir.rb", "driver.rb", ["/usr/bin/ruby"], "exec ruby driver.rb"),
+    "php": ("weir.php", "driver.php", ["php"], "exec php driver.php"),
+    "ruby": ("weir.rb", "driver.rb", ["ruby"], "exec ruby driver.rb"),
 }
 
 
 class Workspace(Place):
     """`program` is a file of tests/e2e/languages. The case is skipped unless
-    all paths in `tools` exist."""
+    all `tools` exist, which are commands or absolute paths."""
 
     def __init__(self, node, program, tools):
         need("languages")
         for tool in tools:
-            if not os.path.exists(tool):
+            if not (shutil.which(tool) or os.path.exists(tool)):
                 raise Skip(f"{tool} is missing: run contrib/setup --languages")
         super().__init__(node)
         (self.path / "weir").unlink()  # a Go package takes this name

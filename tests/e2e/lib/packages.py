@@ -2,6 +2,7 @@
 """Finds the pinned packages of npm and pip that clients/install has installed.
 A case that asks for missing or outdated packages is skipped."""
 import dataclasses
+import importlib.util
 import os
 import sys
 from pathlib import Path
@@ -10,6 +11,7 @@ from lib.document import TOP
 from lib.tap import Skip
 
 CLIENTS = TOP / "tests/e2e/clients"
+AIOHTTP = CLIENTS / "aiohttp.txt"
 # All build directories share one copy, unless the sources are read-only.
 MODULES = CLIENTS / "node_modules"
 if not MODULES.exists() and not os.access(CLIENTS, os.W_OK):
@@ -58,6 +60,13 @@ def python_packages(requirements):
     if str(directory) not in sys.path:
         sys.path.insert(0, str(directory))
     return directory
+
+
+def need_aiohttp():
+    """Debian's Python has Debian's. Any other gets the pinned one, and so do
+    the programs that the test starts afterwards."""
+    if not importlib.util.find_spec("aiohttp"):
+        os.environ["PYTHONPATH"] = str(python_packages(AIOHTTP))
 
 
 if __name__ == "__main__":  # for clients/run

@@ -33,7 +33,7 @@ class Place:
         self.environment = {
             **os.environ, "TMPDIR": str(self.path), "WEIR_DOC": str(TOP),
             "npm_config_update_notifier": "false", "npm_config_offline": "true",
-            "PATH": f"{self.path}:/usr/bin:{os.environ['PATH']}"}
+            "PATH": f"{self.path}:{os.environ['PATH']}"}
         (self.path / "weir").symlink_to(PROGRAM)
         if node:
             self.ports |= {"8080": node.port, "8443": node.tls_port}

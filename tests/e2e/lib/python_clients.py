@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import functools
-import importlib.util
 import logging.handlers
 import threading
 
@@ -11,6 +10,7 @@ import weir
 from lib import tap
 from lib.auth import ISSUER, everywhere, jwks_file
 from lib.node import ONE_SHARD, Node
+from lib.packages import need_aiohttp
 from lib.timeouts import SETTLE_S
 
 CONFIG = ONE_SHARD + f"""
@@ -80,8 +80,8 @@ clients = functools.cache(Clients)
 def both(function):
     """Registers a case for each client."""
     def run(kind):
-        if kind is Awaited and not importlib.util.find_spec("aiohttp"):
-            raise tap.Skip("python3-aiohttp is not installed")
+        if kind is Awaited:
+            need_aiohttp()
         with clients(kind) as client:
             function(client)
 
