@@ -25,7 +25,7 @@ BUILT_SOURCES =
 CLEANFILES =
 EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md SECURITY.md ChangeLog \
 	autogen.sh demo .clang-format .editorconfig .gitignore package.json \
-	contrib doc \
+	.python-version contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
 	src/cli/README src/config/README src/io/README src/js/README src/README
 

@@ -6,7 +6,6 @@ import {text} from 'node:stream/consumers';
 import {convertToModelMessages, generateId, streamText} from 'ai';
 import {Weir, channelSegment} from 'weir-client';
 import {publishAnswer} from 'weir-client/ai';
-import WebSocket from 'ws';
 import {serve, startNode} from '../launch.mjs';
 import {model} from './model.js';
 
@@ -18,7 +17,7 @@ const node = WEIR_URLS
     : await startNode(['--subscribe', `${own}/*`,
         '--publish', `${own}/stop/*`]);
 const weir = new Weir({urls: node.url.split(','), urlOrder: 'listed',
-    apiKey: node.apiKey, WebSocket});
+    apiKey: node.apiKey});
 // Stands in for a database. Each run has a new chat.
 const chat = {id: generateId(),
     messages: /** @type {import('ai').UIMessage[]} */ ([])};

@@ -8,7 +8,7 @@ const path = require('path');
 const {execFileSync, spawn} = require('child_process');
 const {SDK_7, nodes, start, token} = require('./ai_world');
 const chromium = require('./browser');
-const {project, startExample} = require('./example');
+const {NODE_OPTIONS, project, startExample} = require('./example');
 const {freePort} = require('./ports');
 const tap = require('./tap');
 const {program, stopAll} = require('./weir');
@@ -68,7 +68,7 @@ async function completes() {
 
 async function testExample() {
     await tap.run('the example runs with a node of its own', async () => {
-        const example = await startExample('chat');
+        const example = await startExample('chat', {}, SDK_7);
 
         await begins(example.url);
         await stops();
@@ -77,7 +77,7 @@ async function testExample() {
     await start();
     const example = await startExample('chat', {
         WEIR_URLS: nodes.map(({url}) => url).join(),
-        WEIR_API_KEY: nodes[0].key, WEIR_PAGE_KEY: token('guest')});
+        WEIR_API_KEY: nodes[0].key, WEIR_PAGE_KEY: token('guest')}, SDK_7);
 
     await tap.run('a second device shows the question and the answer',
         () => begins(example.url));
@@ -121,7 +121,7 @@ async function startGuide() {
         .replace(/@\d+/g, '').trim().split(' ');
     const cwd = project(
         ['weir-client', ...[tokens.prepare, prepare].flatMap(packages)], SDK_7);
-    const options = {cwd, env: {...process.env, WEIR_DOC: TOP}};
+    const options = {cwd, env: {...process.env, NODE_OPTIONS, WEIR_DOC: TOP}};
     const shell = (script) => ['-ec', `npm() { :; }
         npx() { "$clients/node_modules/.bin/$@" --log-level=error; }
         node() { exec '${process.execPath}' "$@"; }
