@@ -2,6 +2,7 @@
 /* Whether a comma is due is seen from the last byte, so there is no state. */
 #include "proto/json/json_edit.h"
 
+#include "base/text.h"
 #include "proto/json/json.h"
 #include "proto/json/json_string.h"
 #include "proto/json/json_value.h"
@@ -73,6 +74,14 @@ void json_edit_flag(struct buffer *out, const char *name, bool value)
     json_edit_value(out, name, bytes_text(value ? "true" : "false"));
 }
 
+void json_edit_uuid(struct buffer *out, const char *name, const uint8_t id[16])
+{
+    char text[TEXT_UUID_LEN];
+
+    text_uuid(id, text);
+    json_edit_string(out, name, bytes_of(text, sizeof(text)));
+}
+
 void json_edit_hex(struct buffer *out, const char *name, uint64_t number)
 {
     json_edit_name(out, bytes_text(name));
@@ -100,6 +109,35 @@ void json_edit_texts(struct buffer *out, const struct texts *list)
     buffer_u8(out, ']');
 }
 
+void json_edit_list(struct buffer *out,
+                    const char *name,
+                    const struct texts *list)
+{
+    json_edit_name(out, bytes_text(name));
+    json_edit_texts(out, list);
+}
+
+size_t json_edit_items(struct buffer *out, struct bytes array)
+{
+    struct bytes item;
+    size_t count = 0;
+    struct json j;
+
+    for (json_value_items(&j, array); json_value_item(&j, &item); count++) {
+        json_edit_item(out, item);
+    }
+    return count;
+}
+
+void json_edit_members(struct buffer *out,
+                       struct bytes object,
+                       const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        json_edit_value(out, *names, json_value_find(object, *names));
+    }
+}
+
 void json_edit_others(struct buffer *out,
                       struct bytes object,
                       const char *const *names)
@@ -112,12 +150,12 @@ void json_edit_others(struct buffer *out,
         return;
     }
     while (json_value_member(&j, &name, &value)) {
-        size_t i = 0;
+        bool listed = false;
 
-        while (names[i] != NULL && !json_equal_text(name, names[i])) {
-            i++;
+        for (size_t i = 0; !listed && names != NULL && names[i] != NULL; i++) {
+            listed = json_equal_text(name, names[i]);
         }
-        if (names[i] == NULL) {
+        if (!listed) {
             json_edit_next(out);
             buffer_u8(out, '"');
             buffer_append(out, name.raw);

@@ -18,6 +18,10 @@ void json_edit_text(struct buffer *out, const char *name, const char *text);
 void json_edit_number(struct buffer *out, const char *name, uint64_t number);
 void json_edit_string(struct buffer *out, const char *name, struct bytes text);
 void json_edit_flag(struct buffer *out, const char *name, bool value);
+void json_edit_uuid(struct buffer *out, const char *name, const uint8_t id[16]);
+void json_edit_list(struct buffer *out,
+                    const char *name,
+                    const struct texts *list);
 
 /* A string of 16 hexadecimal digits, such as a node's ID. */
 void json_edit_hex(struct buffer *out, const char *name, uint64_t number);
@@ -32,10 +36,19 @@ void json_edit_item_string(struct buffer *out, struct bytes text);
 void json_edit_item_hex(struct buffer *out, uint64_t number);
 void json_edit_item_object(struct buffer *out);
 
+/* Each item of `array`, and return their number. */
+size_t json_edit_items(struct buffer *out, struct bytes array);
+
 /* A list of texts, as a value. */
 void json_edit_texts(struct buffer *out, const struct texts *list);
 
-/* The members of `object`, but those that `names` lists up to its NULL. */
+/* The members of `object` that `names` lists up to its NULL, in that order. */
+void json_edit_members(struct buffer *out,
+                       struct bytes object,
+                       const char *const *names);
+
+/* The members of `object`, but those that `names` lists up to its NULL. If
+ * `names` itself is NULL, all members. */
 void json_edit_others(struct buffer *out,
                       struct bytes object,
                       const char *const *names);

@@ -7,6 +7,7 @@
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/cli/args/environment.h"
 #include "src/cli/args/say.h"
 #include "src/cli/command/dev.h"
@@ -98,20 +99,16 @@ static int find_dir(const struct options *o,
 
 static void print(const struct options *o, struct bytes object)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
+    JSON_WALK(m, object);
 
-    if (options_has(o, "json") ||
-        !json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+    if (options_has(o, "json") || !m.is_object) {
         say_json_line(object);
         return;
     }
-    while (json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-        AUTO_FREE char *text = json_value_string(value);
+    while (json_walk_next(&m)) {
+        AUTO_FREE char *text = json_value_string(m.value);
 
-        printf("export %s=", name);
+        printf("export %s=", m.name);
         dev_print_quoted(text != NULL ? text : "");
         printf("\n");
     }

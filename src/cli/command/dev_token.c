@@ -98,14 +98,12 @@ static int check_options(const struct options *o, uint64_t *ret_valid_ms)
 
 static void add_uuid(struct buffer *out, const char *name)
 {
-    char text[TEXT_UUID_LEN];
     uint8_t id[16];
 
     randombytes_buf(id, sizeof(id));
     id[6] = (uint8_t)((id[6] & 0x0f) | 0x40); /* version 4 (RFC 9562) */
     id[8] = (uint8_t)((id[8] & 0x3f) | 0x80);
-    text_uuid(id, text);
-    json_edit_string(out, name, bytes_of(text, sizeof(text)));
+    json_edit_uuid(out, name, id);
 }
 
 /* Cognito omits the claim for a user without groups. */
@@ -125,8 +123,7 @@ static void add_groups(const struct options *o, struct buffer *out)
         }
     }
     if (groups.count > 0) {
-        json_edit_name(out, bytes_text("cognito:groups"));
-        json_edit_texts(out, &groups);
+        json_edit_list(out, "cognito:groups", &groups);
     }
 }
 

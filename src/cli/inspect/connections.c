@@ -90,14 +90,9 @@ static int list(const struct options *o)
 static size_t gather(struct bytes response, struct buffer *out)
 {
     struct bytes connection = connections_print_find(response);
-    struct bytes item;
-    size_t count = 0;
-    struct json j;
+    size_t count =
+        json_edit_items(out, json_value_find(connection, "subscriptions"));
 
-    json_value_items(&j, json_value_find(connection, "subscriptions"));
-    for (; json_value_item(&j, &item); count++) {
-        json_edit_item(out, item);
-    }
     return json_value_number_at(connection, "subscriptions_omitted") > 0 ? count
                                                                          : 0;
 }

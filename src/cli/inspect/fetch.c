@@ -118,11 +118,8 @@ static bool add_page(struct fetch_pages *pages, struct bytes page)
     if (before == NULL) {
         json_edit_others(&pages->others, page, joined);
     }
-    for (json_value_items(&j, json_value_find(page, "items"));
-         json_value_item(&j, &item);) {
-        json_edit_item(&pages->items, item);
-        pages->count++;
-    }
+    pages->count +=
+        json_edit_items(&pages->items, json_value_find(page, "items"));
     for (json_value_items(&j, json_value_find(page, "missing"));
          json_value_item(&j, &item);) {
         AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));

@@ -74,16 +74,14 @@ static void join_member(struct bytes member,
                         struct bytes nodes,
                         struct buffer *out)
 {
-    static const char *const none[] = {NULL};
+    static const char *const copied[] = {"host", "version", "uptime_ms", NULL};
     struct bytes node =
         status_nodes_find(nodes, "node", json_value_find(member, "node"));
 
     json_edit_item_object(out);
-    json_edit_others(out, member, none);
+    json_edit_others(out, member, NULL);
     if (json_value_given(json_value_find(node, "gauges"))) {
-        json_edit_value(out, "host", json_value_find(node, "host"));
-        json_edit_value(out, "version", json_value_find(node, "version"));
-        json_edit_value(out, "uptime_ms", json_value_find(node, "uptime_ms"));
+        json_edit_members(out, node, copied);
         json_edit_number(out, "clients", status_nodes_clients(node));
         json_edit_value(out,
                         "subscriptions",

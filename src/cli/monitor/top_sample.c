@@ -230,6 +230,7 @@ static void write_behind(struct bytes node,
                          struct bytes nodes,
                          struct buffer *out)
 {
+    static const char *const copied[] = {"behind_ms", "behind_events", NULL};
     struct bytes id = json_value_find(node, "node");
     struct bytes worst = node;
     struct bytes other;
@@ -246,9 +247,7 @@ static void write_behind(struct bytes node,
             worst = view;
         }
     }
-    json_edit_value(out, "behind_ms", json_value_find(worst, "behind_ms"));
-    json_edit_value(
-        out, "behind_events", json_value_find(worst, "behind_events"));
+    json_edit_members(out, worst, copied);
 }
 
 static void write_node(struct top_sample *s,
@@ -278,9 +277,7 @@ static void write_node(struct top_sample *s,
          json_value_item(&j, &source);) {
         add_source(s, sources, source, load.span_ms);
     }
-    for (size_t i = 0; copied[i] != NULL; i++) {
-        json_edit_value(out, copied[i], json_value_find(now, copied[i]));
-    }
+    json_edit_members(out, now, copied);
     json_edit_value(
         out, "log_bytes", json_value_at(now, "gauges.log_window_bytes"));
     json_edit_value(out,
@@ -313,6 +310,8 @@ static void write_nodes(struct top_sample *s,
 
 static void write_sources(const struct top_sample *s, struct buffer *out)
 {
+    static const char *const copied[] = {"api", "state", "reason", NULL};
+
     json_edit_open(out, "sources", '[');
     for (const struct top_source *at = s->sources;
          at < s->sources + s->source_count;
@@ -321,9 +320,7 @@ static void write_sources(const struct top_sample *s, struct buffer *out)
 
         json_edit_item_object(out);
         json_edit_value(out, "namespace", name.len > 0 ? name : at->name_space);
-        json_edit_value(out, "api", json_value_find(at->worst, "api"));
-        json_edit_value(out, "state", json_value_find(at->worst, "state"));
-        json_edit_value(out, "reason", json_value_find(at->worst, "reason"));
+        json_edit_members(out, at->worst, copied);
         json_edit_number(out, "lag_records", at->lag_records);
         json_edit_number(out, "lag_ms", at->lag_ms);
         if (at->measured) {
@@ -338,7 +335,6 @@ static void write_sinks(struct bytes before,
                         struct bytes now,
                         struct buffer *out)
 {
-    static const char *const none[] = {NULL};
     uint64_t span_ms = growth(json_value_number_at(before, "time_ms"),
                               json_value_number_at(now, "time_ms"));
     struct bytes sinks = json_value_find(before, "sinks");
@@ -352,7 +348,7 @@ static void write_sinks(struct bytes before,
             status_nodes_find(sinks, "name", json_value_find(sink, "name"));
 
         json_edit_item_object(out);
-        json_edit_others(out, sink, none);
+        json_edit_others(out, sink, NULL);
         if (span_ms > 0 && earlier.len > 0) {
             write_rate(out,
                        "events_per_second",

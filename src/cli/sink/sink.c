@@ -437,14 +437,13 @@ static struct bytes member(const struct fetch *f, const char *name)
 
 static void print_json(const struct shown *s, struct bytes sink)
 {
-    static const char *const none[] = {NULL};
     static const char *const content[] = {"event", "gap", NULL};
     CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
     struct bytes event;
     struct json j;
 
     buffer_text(&out, "{\"sinks\":[{");
-    json_edit_others(&out, sink, none);
+    json_edit_others(&out, sink, NULL);
     json_edit_open(&out, "parked_events", '[');
     for (json_value_items(&j, member(&s->parked, "parked"));
          json_value_item(&j, &event);) {

@@ -269,7 +269,7 @@ static const struct resource *replace(const struct operation *o,
 static bool update(const struct operation *o, const struct resource *old)
 {
     static const char *const kept[] = {
-        "tags", "settings", "functions", "endpoint"};
+        "tags", "settings", "functions", "endpoint", NULL};
     const char *const fixed[] = {"tags", resource_types[old->kind].named, NULL};
     CLEANUP(buffer_wipe) struct buffer object;
     const struct resource *r;
@@ -283,9 +283,7 @@ static bool update(const struct operation *o, const struct resource *old)
     if (old->kind == RESOURCE_KEY) {
         json_edit_others(&object, old->spec, fixed);
     }
-    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
-        json_edit_value(&object, kept[i], json_value_find(old->spec, kept[i]));
-    }
+    json_edit_members(&object, old->spec, kept);
     if (fixed[1] != NULL) {
         json_edit_text(&object, fixed[1], old->name);
     }
@@ -358,7 +356,6 @@ static bool retag(const struct operation *o,
                   const struct texts *dropped)
 {
     static const char *const tags[] = {"tags", NULL};
-    static const char *const none[] = {NULL};
     CLEANUP(buffer_wipe) struct buffer object;
 
     buffer_init(&object, 2 * SHAPE_BYTES_MAX + added.len);
@@ -368,7 +365,7 @@ static bool retag(const struct operation *o,
     json_edit_others(&object,
                      json_value_find(r->spec, "tags"),
                      (const char *const *)dropped->items);
-    json_edit_others(&object, added, none);
+    json_edit_others(&object, added, NULL);
     buffer_text(&object, "}}");
     buffer_text(o->out, "{}");
     return replace(o, r, buffer_view(&object)) != NULL;

@@ -623,8 +623,7 @@ static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
     }
     if (warnings.count > 0 && !out->overflowed) {
         out->len--;
-        json_edit_name(out, bytes_text("warnings"));
-        json_edit_texts(out, &warnings);
+        json_edit_list(out, "warnings", &warnings);
         buffer_u8(out, '}');
     }
     return true;

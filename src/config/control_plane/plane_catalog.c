@@ -186,8 +186,7 @@ static void print_api(const struct plane_catalog *view,
                   api->id);
     json_edit_string(out, "dns", buffer_view(&dns));
     json_edit_flag(out, "tls", view->tls);
-    json_edit_name(out, bytes_text("domains"));
-    json_edit_texts(out, &api->domains);
+    json_edit_list(out, "domains", &api->domains);
     print_auth(rules->auth, out);
     json_edit_flag(out, "any_namespace", rules->namespaces->any);
     json_edit_open(out, "namespaces", '[');

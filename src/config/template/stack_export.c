@@ -230,8 +230,7 @@ static void print_spec(const struct stack *s,
     json_edit_value(out, "keyIds", bytes_text(s->key_ids.used ? "true" : ""));
     json_edit_value(
         out, "logicalIds", bytes_text(s->logical_ids.used ? "true" : ""));
-    json_edit_name(out, bytes_text("imports"));
-    json_edit_texts(out, &s->imports);
+    json_edit_list(out, "imports", &s->imports);
     buffer_u8(out, '}');
 }
 

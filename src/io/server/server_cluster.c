@@ -170,10 +170,8 @@ static void write_config(struct server_common *c, bool json, struct buffer *out)
     if (json) {
         json_edit_text(out, "compatibility", rollout_compatibility_name(level));
         rollout_write_json(c->shared.registry, out);
-        json_edit_name(out, bytes_text("undeclared"));
-        json_edit_texts(out, &undeclared);
-        json_edit_name(out, bytes_text("code_warnings"));
-        json_edit_texts(out, &warnings);
+        json_edit_list(out, "undeclared", &undeclared);
+        json_edit_list(out, "code_warnings", &warnings);
         return;
     }
     if (level == COMPATIBILITY_0_9) {

@@ -213,9 +213,7 @@ void sink_attempts_print(const struct sink_attempt *a,
     json_edit_number(out, "events", a->count);
     if (a->count > 0) {
         event_uuid(a->events[0].origin, a->events[0].sequence, id);
-        buffer_text(out, ",\"identifier\":\"");
-        buffer_uuid(out, id);
-        buffer_u8(out, '"');
+        json_edit_uuid(out, "identifier", id);
     }
     if (a->erased) {
         json_edit_flag(out, "erased", true);

@@ -135,8 +135,7 @@ static void print_totals(const struct sink_record *r,
 static void print_route(const struct sink_options *o, struct buffer *out)
 {
     json_edit_text(out, "api", o->api);
-    json_edit_name(out, bytes_text("channels"));
-    json_edit_texts(out, &o->channels);
+    json_edit_list(out, "channels", &o->channels);
     sink_redact_target(o, out);
 }
 

@@ -135,7 +135,8 @@ static enum problem on_verdict(struct client *client,
                                struct bytes result,
                                struct buffer *out)
 {
-    static const char *const shown[] = {"identifier", "conclusion", "event"};
+    static const char *const shown[] = {
+        "identifier", "conclusion", "event", NULL};
     CLEANUP(buffer_done) struct buffer report = {.cap = KEPT_BYTES_MAX};
     CLEANUP(buffer_done) struct buffer more = {.cap = KEPT_BYTES_MAX};
     struct explain_origin o = {.result = result,
@@ -147,10 +148,7 @@ static enum problem on_verdict(struct client *client,
     explain_report(&o, json_value_find(kept, "question"), &report);
     buffer_append(&more, bytes_of(kept.data, kept.len - strlen("]}")));
     json_edit_item_object(&more);
-    for (size_t i = 0; i < sizeof(shown) / sizeof(shown[0]); i++) {
-        json_edit_value(
-            &more, shown[i], json_value_find(buffer_view(&report), shown[i]));
-    }
+    json_edit_members(&more, buffer_view(&report), shown);
     buffer_text(&more, "}]}");
     out->overflowed = report.overflowed || more.overflowed;
     return out->overflowed ? PROBLEM_NONE

@@ -250,9 +250,8 @@ void explain_report(const struct explain_origin *o,
     } else {
         judge_user_without_event(o, &user);
     }
-    buffer_text(out, "{\"identifier\":\"");
-    buffer_uuid(out, o->event.identifier);
-    buffer_u8(out, '"');
+    buffer_u8(out, '{');
+    json_edit_uuid(out, "identifier", o->event.identifier);
     write_conclusion(o,
                      name != NULL && o->recorded &&
                              o->verdict.level != EXPLAIN_WAITING

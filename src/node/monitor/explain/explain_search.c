@@ -201,9 +201,8 @@ static void offer(struct explain_search *s,
     }
     event_uuid(e->name.origin, e->name.sequence, id);
     buffer_clear(&s->item);
-    buffer_text(&s->item, "{\"identifier\":\"");
-    buffer_uuid(&s->item, id);
-    buffer_u8(&s->item, '"');
+    buffer_u8(&s->item, '{');
+    json_edit_uuid(&s->item, "identifier", id);
     json_edit_string(&s->item, "order", order);
     json_edit_string(&s->item, "channel", channel);
     json_edit_number(&s->item, "time_ms", e->time_ms);

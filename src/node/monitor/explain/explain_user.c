@@ -304,9 +304,7 @@ static void write_connection(const struct shard *shard,
     uint8_t id[16];
 
     client_uuid_of(shard, r->client_id, id);
-    buffer_text(out, "\"id\":\"");
-    buffer_uuid(out, id);
-    buffer_u8(out, '"');
+    json_edit_uuid(out, "id", id);
     json_edit_hex(out, "node", shard->options.node);
     json_edit_text(out, "api", api_of(r));
     json_edit_text(out,

@@ -104,19 +104,6 @@ static const struct stats_metric latencies[] = {
     {NULL, 0},
 };
 
-/* Those that `names` lists, up to its NULL. */
-static void copy_members(struct bytes object,
-                         const char *const *names,
-                         struct buffer *out)
-{
-    struct bytes values[8];
-
-    (void)json_value_pick(object, names, values);
-    for (size_t i = 0; names[i] != NULL; i++) {
-        json_edit_value(out, names[i], values[i]);
-    }
-}
-
 static uint64_t sum(const struct shard_options *o, size_t offset)
 {
     return metrics_sum(o->all_metrics, o->all_metrics_count, offset);
@@ -170,7 +157,7 @@ static void write_peers(struct bytes cluster, struct buffer *out)
             (json_value_is(state, "alive") ||
              json_value_is(state, "suspect"))) {
             json_edit_item_object(out);
-            copy_members(member, names, out);
+            json_edit_members(out, member, names);
             buffer_u8(out, '}');
         }
     }
@@ -237,7 +224,7 @@ void stats_write_view(struct bytes cluster,
     struct bytes sources = json_value_find(cluster, "sources");
     uint64_t omitted;
 
-    copy_members(cluster, names, out);
+    json_edit_members(out, cluster, names);
     write_peers(cluster, out);
     write_capacity(json_value_find(cluster, "capacity"), bytes_max, out);
     json_edit_open(out, "sources", '[');
@@ -294,16 +281,10 @@ static void merge(struct bytes question,
                   size_t count,
                   struct buffer *out)
 {
-    struct bytes node;
-    struct json j;
-
     (void)question;
     buffer_text(out, "{\"nodes\":[");
     for (size_t i = 0; i < count; i++) {
-        for (json_value_items(&j, json_value_find(parts[i], "nodes"));
-             json_value_item(&j, &node);) {
-            json_edit_item(out, node);
-        }
+        (void)json_edit_items(out, json_value_find(parts[i], "nodes"));
     }
     buffer_text(out, "]}");
 }
@@ -337,7 +318,6 @@ static void write_node(struct bytes member,
                        const struct stats_responses *responses,
                        struct buffer *out)
 {
-    static const char *const none[] = {NULL};
     static const char *const repeated[] = {"node", NULL};
     struct bytes node = json_value_find(member, "node");
     struct bytes own = bytes_of(NULL, 0);
@@ -348,7 +328,7 @@ static void write_node(struct bytes member,
         }
     }
     json_edit_item_object(out);
-    json_edit_others(out, member, none);
+    json_edit_others(out, member, NULL);
     json_edit_flag(out, "responded", own.len > 0);
     json_edit_others(out, own, repeated);
     buffer_u8(out, '}');
@@ -383,7 +363,7 @@ static void write_sinks(struct bytes sinks, struct buffer *out)
     for (json_value_items(&j, json_value_find(sinks, "sinks"));
          json_value_item(&j, &sink);) {
         json_edit_item_object(out);
-        copy_members(sink, names, out);
+        json_edit_members(out, sink, names);
         json_edit_flag(out,
                        "has_reason",
                        json_value_find(sink, "reason").len > strlen("\"\""));
@@ -411,8 +391,8 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
     buffer_u8(out, ']');
     write_nodes(in, out);
     write_sinks(in->sinks, out);
-    copy_members(in->cluster, shared, out);
-    copy_members(in->result, tally, out);
+    json_edit_members(out, in->cluster, shared);
+    json_edit_members(out, in->result, tally);
     buffer_u8(out, '}');
     if (out->overflowed) {
         return;

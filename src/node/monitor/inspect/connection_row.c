@@ -176,9 +176,7 @@ void connection_row_print(const struct shard *shard,
     ip_print(&r->address, address);
     buffer_u8(out, '{');
     print_text("order", bytes_of(order, CONNECTION_ROW_ORDER_LEN), out);
-    buffer_text(out, ",\"id\":\"");
-    buffer_uuid(out, id);
-    buffer_u8(out, '"');
+    json_edit_uuid(out, "id", id);
     json_edit_text(out, "state", state_of(r));
     json_edit_text(out, "transport", r->transport);
     json_edit_hex(out, "node", shard->options.node);
