@@ -133,6 +133,8 @@ libio_a_SOURCES = \
 	%D%/net/service.h \
 	%D%/net/socket.c \
 	%D%/net/socket.h \
+	%D%/net/socket_option.c \
+	%D%/net/socket_option.h \
 	%D%/net/socket_watch.c \
 	%D%/net/socket_watch.h \
 	%D%/net/stream.c \

@@ -11,6 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "src/io/net/socket_option.h"
+
 #define BACKLOG 4096
 
 static int describe(struct why *why, const struct address *address)
@@ -61,15 +63,14 @@ static int open_one(const struct sockaddr_storage *at,
 {
     int fd =
         socket(at->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    int on = 1;
     int error;
 
     if (fd < 0) {
         return -1;
     }
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    socket_option_set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
     if (share) {
-        (void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on));
+        socket_option_set(fd, SOL_SOCKET, SO_REUSEPORT, 1);
     }
     if (bind(fd, (const struct sockaddr *)at, at_len) == 0 &&
         listen(fd, BACKLOG) == 0) {

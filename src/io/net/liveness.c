@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "src/io/net/socket_option.h"
+
 /* An idle peer that vanished is noticed by the kernel after two minutes at
  * most. */
 #define KEEPALIVE_IDLE_S 60
@@ -73,20 +75,13 @@ bool liveness_read(int fd, struct liveness_sign *ret)
 
 void liveness_tell(int fd, uint32_t timeout_ms)
 {
-    (void)setsockopt(
-        fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms));
+    socket_option_set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timeout_ms);
 }
 
 void liveness_keep_alive(int fd)
 {
-    int on = 1;
-    int idle = KEEPALIVE_IDLE_S;
-    int interval = KEEPALIVE_INTERVAL_S;
-    int count = KEEPALIVE_COUNT;
-
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
-    (void)setsockopt(
-        fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof(interval));
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
+    socket_option_set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+    socket_option_set(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
+    socket_option_set(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
+    socket_option_set(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_COUNT);
 }

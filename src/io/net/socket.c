@@ -3,6 +3,7 @@
 #include "src/io/net/socket.h"
 
 #include "base/alloc.h"
+#include "src/io/net/socket_option.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -13,10 +14,7 @@ _Static_assert(sizeof(struct socket) <= 88,
 
 void socket_limit_unsent(int fd, size_t bytes)
 {
-    int unsent = (int)bytes;
-
-    (void)setsockopt(
-        fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+    socket_option_set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, (int)bytes);
 }
 
 /* The kernel's buffers grow with the speed of a peer, to megabytes. What has
@@ -26,17 +24,14 @@ void socket_limit_unsent(int fd, size_t bytes)
  * bounded as what we keep ourselves. */
 static void bound_buffers(int fd, const struct socket_limits *limits)
 {
-    int receive = (int)limits->receive_bytes_max;
-
     socket_limit_unsent(fd, limits->unsent_bytes_max);
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive, sizeof(receive));
+    socket_option_set(
+        fd, SOL_SOCKET, SO_RCVBUF, (int)limits->receive_bytes_max);
 }
 
 void socket_configure(int fd, const struct socket_limits *limits)
 {
-    int on = 1;
-
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    socket_option_set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     bound_buffers(fd, limits);
     liveness_keep_alive(fd);
     liveness_tell(fd, (uint32_t)limits->silence_ms);

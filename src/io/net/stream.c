@@ -7,6 +7,7 @@
 #include "base/container/list.h"
 #include "base/rc.h"
 #include "proto/proxy/proxy_preface.h"
+#include "src/io/net/socket_option.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -198,8 +199,7 @@ static void receive_preface(struct stream *s)
              : proxy_preface_parse(bytes_of(input, (size_t)n), &preface);
     wanted = rc == RC_AGAIN ? (int)n + 1 : 1;
     if (wanted != s->preface_min) {
-        (void)setsockopt(
-            s->entry.fd, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof(wanted));
+        socket_option_set(s->entry.fd, SOL_SOCKET, SO_RCVLOWAT, wanted);
     }
     if (rc == RC_AGAIN) {
         s->preface_min = (uint16_t)wanted;
@@ -354,9 +354,7 @@ static int begin(struct stream *s,
 
 static void send_at_once(int fd)
 {
-    int on = 1;
-
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    socket_option_set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
 }
 
 bool stream_adopt(struct stream *s,
