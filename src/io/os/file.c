@@ -3,6 +3,7 @@
  * to its name: both put the finished file there in one step. */
 #include "src/io/os/file.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
@@ -13,6 +14,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <libgen.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -147,17 +149,9 @@ int file_sync_directory(const char *path, struct why *why)
 /* Make the file's name itself survive a crash. */
 static int sync_name(const char *path, struct why *why)
 {
-    char directory[FILE_PATH_BYTES_MAX];
-    const char *slash = strrchr(path, '/');
-    size_t len = slash == NULL ? 0 : (size_t)(slash - path);
+    AUTO_FREE char *copy = alloc_text(path);
 
-    check(len < sizeof(directory));
-    memcpy(directory, path, len);
-    directory[len] = 0;
-    if (slash == NULL || len == 0) {
-        memcpy(directory, slash == NULL ? "." : "/", 2);
-    }
-    return file_sync_directory(directory, why);
+    return file_sync_directory(dirname(copy), why);
 }
 
 #define TEMPORARY ".tmp-"
