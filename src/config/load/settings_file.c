@@ -233,16 +233,10 @@ static void *find_titled(struct settings *s,
                          const struct settings_table *table,
                          struct bytes title)
 {
-    for (size_t i = 0; i < s->api.rules->provider_count; i++) {
-        struct auth_provider *p = &s->api.rules->providers[i];
-
-        if (table == settings_auth_table(p->mode) &&
-            bytes_equal_text(title, p->name)) {
-            return p;
-        }
+    if (table == &settings_titled_namespace) {
+        return settings_namespace(s, title);
     }
-    return table == &settings_titled_namespace ? settings_namespace(s, title)
-                                               : NULL;
+    return settings_auth_find(s->api.rules, table, title);
 }
 
 static int open_titled(struct load *l,

@@ -38,6 +38,19 @@ static struct auth_account *add_name(struct auth_accounts *all,
     return a;
 }
 
+struct auth_provider *settings_auth_find(const struct auth_rules *r,
+                                         const struct settings_table *table,
+                                         struct bytes title)
+{
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (settings_auth_table(r->providers[i].mode) == table &&
+            bytes_equal_text(title, r->providers[i].name)) {
+            return &r->providers[i];
+        }
+    }
+    return NULL;
+}
+
 int settings_auth_add(struct auth_rules *r,
                       const struct settings_table *table,
                       struct bytes title,

@@ -31,4 +31,9 @@ int settings_auth_add_role(struct auth_provider *p,
                            void **ret,
                            struct why *why);
 
+/* The OpenID Connect provider or user pool of that table and title, or NULL. */
+struct auth_provider *settings_auth_find(const struct auth_rules *r,
+                                         const struct settings_table *table,
+                                         struct bytes title);
+
 #endif

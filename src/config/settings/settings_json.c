@@ -95,27 +95,13 @@ static int assign_keys(const struct settings_entry *entry,
                : why_set(why, RC_MALFORMED, "expected a URL or a JWK Set");
 }
 
-/* NULL: there is none. */
-static void *find_provider(const struct auth_rules *r,
-                           const struct settings_table *table,
-                           const char *title)
-{
-    for (size_t i = 0; i < r->provider_count; i++) {
-        if (settings_auth_table(r->providers[i].mode) == table &&
-            strcmp(r->providers[i].name, title) == 0) {
-            return &r->providers[i];
-        }
-    }
-    return NULL;
-}
-
 static int read_providers(struct settings_api *s,
                           const struct settings_table *table,
                           struct bytes object,
                           struct why *why)
 {
     for (JSON_WALK(m, object); json_walk_next(&m);) {
-        void *p = find_provider(s->rules, table, m.name);
+        void *p = settings_auth_find(s->rules, table, bytes_text(m.name));
         int rc = p != NULL ? 0
                            : settings_auth_add(
                                  s->rules, table, bytes_text(m.name), &p, why);

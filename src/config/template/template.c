@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/event/rank.h"
 #include "base/input/meant.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
@@ -35,27 +36,15 @@ static const char *const section_names[] = {"Parameters",
 static uint64_t line_of(const struct template *t, struct bytes at)
 {
     size_t offset = (uintptr_t)at.data - (uintptr_t)t->text.data;
-    size_t low = 0;
-    size_t high = t->line_ends.len / sizeof(uint32_t);
+    size_t count = t->line_ends.len / sizeof(uint64_t);
 
     if (at.len == 0 || offset >= t->text.len) {
         return t->current != NULL && t->current->body.data != at.data
                    ? line_of(t, t->current->body)
                    : t->first_line;
     }
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        struct bytes rest =
-            bytes_from(buffer_view(&t->line_ends), middle * sizeof(uint32_t));
-        uint32_t end;
-
-        if (bytes_take_u32(&rest, &end) && end < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return t->first_line + low;
+    return t->first_line +
+           rank_find(t->line_ends.data, count, sizeof(uint64_t), 0, offset);
 }
 
 bool template_fail(struct template *t, struct bytes at, const char *format, ...)
@@ -426,7 +415,7 @@ bool template_open(struct template *t)
 {
     JSON_WALK(m, t->text);
 
-    buffer_init(&t->line_ends, sizeof(uint32_t) * TEMPLATE_BYTES_MAX);
+    buffer_init(&t->line_ends, sizeof(uint64_t) * TEMPLATE_BYTES_MAX);
     for (size_t i = 0; i < TEMPLATE_SECTIONS; i++) {
         map_init(&t->sections[i].by_id, 0);
     }
@@ -434,9 +423,9 @@ bool template_open(struct template *t)
         return template_fail(
             t, t->text, "a template must be an object of at most 4M");
     }
-    for (uint32_t i = 0; i < t->text.len; i++) {
+    for (uint64_t i = 0; i < t->text.len; i++) {
         if (t->text.data[i] == '\n') {
-            buffer_u32(&t->line_ends, i);
+            buffer_append(&t->line_ends, bytes_of(&i, sizeof(i)));
         }
     }
     if (!read_transform(t, json_value_find(t->text, "Transform"))) {

@@ -171,7 +171,7 @@ struct template
     bool expanding; /* loops, so the resources are not all known yet */
     struct bytes globals;
 
-    struct buffer line_ends; /* u32 each */
+    struct buffer line_ends; /* a uint64_t each */
     uint64_t first_line;
     size_t work_bytes;
     unsigned depth;
