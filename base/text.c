@@ -4,6 +4,8 @@
 
 #include "base/byte_block.h"
 
+#include <stdio.h>
+
 #define TEXT_HEX_U64_LEN_MAX 16
 
 bool text_decimal(struct bytes text, uint64_t *ret)
@@ -106,6 +108,13 @@ bool text_take_prefix(struct bytes *rest, const char *prefix)
 
     return bytes_starts_with(*rest, bytes_text(prefix)) &&
            bytes_take(rest, strlen(prefix), &head);
+}
+
+void text_copy(struct bytes text, char *out, size_t size)
+{
+    const char *start = text.len > 0 ? (const char *)text.data : "";
+
+    (void)snprintf(out, size, "%.*s", (int)text.len, start);
 }
 
 size_t text_base64url_len(size_t byte_count)

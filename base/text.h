@@ -30,6 +30,10 @@ bool text_starts_nocase(struct bytes text, const char *prefix);
 /* If `rest` starts with exactly `prefix`, remove that and return true. */
 bool text_take_prefix(struct bytes *rest, const char *prefix);
 
+/* Copy `text` to `out` as a C string of at most `size` bytes with its NUL. What
+ * does not fit is cut. */
+void text_copy(struct bytes text, char *out, size_t size);
+
 /* How many characters of base64url, without padding, so many bytes make. */
 size_t text_base64url_len(size_t byte_count);
 

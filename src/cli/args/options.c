@@ -51,6 +51,14 @@ int options_complain(const struct command *command, const char *format, ...)
     return OPTIONS_EXIT_USAGE;
 }
 
+int options_refuse_channel(const struct command *command, const char *text)
+{
+    char room[CHANNEL_ERROR_BYTES_MAX];
+
+    return options_complain(
+        command, "%s", channel_error(bytes_text(text), room));
+}
+
 int options_fail(const struct options *o, const struct why *why)
 {
     say_line(o->command->name, "%s", why->text);
@@ -287,11 +295,8 @@ static bool is_url(const struct options *o, const char *operand)
  * has no slash, but "user:1" could be meant as either. */
 static int complain_of_colon(const struct command *command, const char *word)
 {
-    char room[CHANNEL_ERROR_BYTES_MAX];
-
     if (word[strcspn(word, "/:")] == '/') {
-        return options_complain(
-            command, "%s", channel_error(bytes_text(word), room));
+        return options_refuse_channel(command, word);
     }
     return options_complain(
         command,

@@ -74,6 +74,9 @@ void options_print_help(const struct command *command);
 int options_complain(const struct command *command, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* The same, with the reason why `text` is not a valid channel. */
+int options_refuse_channel(const struct command *command, const char *text);
+
 /* Write "weir key: SENTENCE" to standard error; returns the exit status of a
  * command that could not do what it was asked. */
 int options_fail(const struct options *o, const struct why *why);

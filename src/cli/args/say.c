@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/printable.h"
+#include "base/texts.h"
 #include "proto/json/json.h"
 
 #include <stdarg.h>
@@ -25,6 +26,13 @@ void say_line(const char *who, const char *format, ...)
     printable_text(bytes_text(line), &out);
     buffer_u8(&out, '\n');
     (void)fwrite(out.data, 1, out.len, stderr);
+}
+
+void say_sentence(const char *who, struct bytes sentence)
+{
+    AUTO_FREE char *text = texts_string(sentence);
+
+    say_line(who, "%s", text);
 }
 
 void say_text(FILE *to, struct bytes text)

@@ -12,6 +12,9 @@
 void say_line(const char *who, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* The same for a sentence that is complete. */
+void say_sentence(const char *who, struct bytes sentence);
+
 /* Text of any number of lines, each as visible text; no line end is added. */
 void say_text(FILE *to, struct bytes text);
 

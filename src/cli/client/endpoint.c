@@ -204,12 +204,9 @@ struct http_client_options endpoint_http_options(const struct endpoint *e)
 
 uint64_t endpoint_backoff_ms(unsigned failures)
 {
-    uint64_t ms = BACKOFF_MS_MIN;
+    uint64_t ms =
+        smaller(BACKOFF_MS_MIN << smaller(failures, 16), BACKOFF_MS_MAX);
 
-    for (unsigned i = 0; i < failures && ms < BACKOFF_MS_MAX; i++) {
-        ms *= 2;
-    }
-    ms = smaller(ms, BACKOFF_MS_MAX);
     return ms / 2 + randombytes_uniform((uint32_t)(ms / 2));
 }
 

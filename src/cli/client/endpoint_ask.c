@@ -178,10 +178,7 @@ static int ask(const char *who,
     CLEANUP(buffer_done) struct buffer failure = {0};
 
     if (request(endpoint, path, body, timeout_ms, ret, &failure) != 200) {
-        say_line(who,
-                 "%.*s",
-                 (int)failure.len,
-                 failure.len > 0 ? (const char *)failure.data : "");
+        say_sentence(who, buffer_view(&failure));
         /* This message is AWS's, and has no reason. */
         if (bytes_ends_with(buffer_view(&failure), bytes_text("this call."))) {
             bool operates = strncmp(path, "/event", strlen("/event")) != 0;

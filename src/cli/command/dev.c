@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/proxy/ip.h"
 #include "src/cli/setup/key_file.h"
 #include "src/io/net/localhost.h"
@@ -244,11 +245,7 @@ void dev_choose_dns(struct dev *dev, const char *tls_host, const char *dns)
     if (bytes_starts_with(host, bytes_text("["))) {
         host = bytes_of(host.data + 1, host.len - 2);
     }
-    (void)snprintf(dev->dns_host,
-                   sizeof(dev->dns_host),
-                   "%.*s",
-                   (int)host.len,
-                   (const char *)host.data);
+    text_copy(host, dev->dns_host, sizeof(dev->dns_host));
     dev->has_subdomains =
         dns == NULL &&
         (strcmp(tls_host, "127.0.0.1") == 0 || strcmp(tls_host, "::1") == 0 ||

@@ -269,16 +269,10 @@ int pub_batch_judge(struct pub_batch batch,
 
 bool pub_batch_refused_for_now(const struct server_msg *answer)
 {
-    static const char *const passing[] = {
-        "LimitExceededError", "InternalFailure", "ServiceUnavailable"};
-
-    for (size_t i = 0; i < sizeof(passing) / sizeof(passing[0]); i++) {
-        if (answer->error_count > 0 &&
-            bytes_equal_text(answer->error_type, passing[i])) {
-            return true;
-        }
-    }
-    return false;
+    return answer->error_count > 0 &&
+           (bytes_equal_text(answer->error_type, "LimitExceededError") ||
+            bytes_equal_text(answer->error_type, "InternalFailure") ||
+            bytes_equal_text(answer->error_type, "ServiceUnavailable"));
 }
 
 void pub_batch_identifiers(const struct server_msg *answer, struct buffer *out)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* weir recheck. */
 #include "base/cleanup.h"
-#include "proto/appsync/channel_error.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
@@ -57,7 +56,6 @@ static int run(const struct options *o)
     CLEANUP(buffer_done) struct buffer response = {0};
     struct endpoint_arguments node = endpoint_arguments(o);
     const char *channel = options_value(o, "channel");
-    char room[CHANNEL_ERROR_BYTES_MAX];
     struct channel_name name;
     int status;
 
@@ -66,8 +64,7 @@ static int run(const struct options *o)
     }
     if (channel != NULL &&
         channel_name_parse_grant(bytes_text(channel), &name) != 0) {
-        return options_complain(
-            o->command, "%s", channel_error(bytes_text(channel), room));
+        return options_refuse_channel(o->command, channel);
     }
     buffer_u8(&body, '{');
     json_edit_text(&body, "user", options_value(o, "user"));

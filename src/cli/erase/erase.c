@@ -6,7 +6,6 @@
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/text.h"
-#include "proto/appsync/channel_error.h"
 #include "proto/appsync/query.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/option_number.h"
@@ -78,10 +77,7 @@ static void job_done(struct erase_job *e)
 static bool job_stop(struct erase_job *e, struct bytes sentence)
 {
     if (!e->stopped) {
-        say_line(e->options->command->name,
-                 "%.*s",
-                 (int)sentence.len,
-                 (const char *)sentence.data);
+        say_sentence(e->options->command->name, sentence);
     }
     e->failed = e->stopped = true;
     return false;
@@ -381,10 +377,8 @@ static int check_operands(const struct options *o)
         return options_complain(o->command, "missing CHANNEL");
     }
     if (channel_name_parse_pattern(bytes_text(o->operands[0]), &channel) != 0) {
-        char room[CHANNEL_ERROR_BYTES_MAX];
 
-        return options_complain(
-            o->command, "%s", channel_error(bytes_text(o->operands[0]), room));
+        return options_refuse_channel(o->command, o->operands[0]);
     }
     for (size_t n = FIRST_IDENTIFIER; n < o->operand_count; n++) {
         if (!erasure_text_identifier(bytes_text(o->operands[n]), &event)) {

@@ -4,7 +4,6 @@
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/texts.h"
-#include "proto/appsync/channel_error.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/auth/imported_key.h"
 #include "proto/auth/jwt.h"
@@ -147,10 +146,8 @@ static int run(const struct options *o)
         (channel_name_parse_pattern(bytes_text(o->operands[2]), &channel) !=
              0 ||
          (right == RIGHT_PUBLISH && channel.wildcard))) {
-        char error[CHANNEL_ERROR_BYTES_MAX];
 
-        return options_complain(
-            o->command, "%s", channel_error(bytes_text(o->operands[2]), error));
+        return options_refuse_channel(o->command, o->operands[2]);
     }
     text = key_text_read(o->operands[0], &room);
     if (room.overflowed) {

@@ -41,10 +41,7 @@ static void ask(const struct endpoint *endpoint,
 
 static int fail(const struct options *o, const struct status_response *r)
 {
-    say_line(o->command->name,
-             "%.*s",
-             (int)r->failure.len,
-             r->failure.len > 0 ? (const char *)r->failure.data : "");
+    say_sentence(o->command->name, buffer_view(&r->failure));
     return 1;
 }
 

@@ -282,11 +282,8 @@ static bool load_changes(struct catalog *c, struct registry *registry)
 
         if (slash != NULL && (prefix[0] == '\0' ||
                               !bytes_starts_with(key, bytes_text(prefix)))) {
-            (void)snprintf(prefix,
-                           sizeof(prefix),
-                           "%.*s",
-                           (int)(slash + 1 - key.data),
-                           (const char *)key.data);
+            key.len = (size_t)(slash + 1 - key.data);
+            text_copy(key, prefix, sizeof(prefix));
             load(c, registry, prefix);
         }
     }

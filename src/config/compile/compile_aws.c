@@ -95,15 +95,6 @@ static struct bytes choose_region(const struct aws_options *node,
     return bytes_text(node->region != NULL ? node->region : RESOURCE_REGION);
 }
 
-static void copy_word(struct bytes word, char ret[AWS_WORD_BYTES_MAX])
-{
-    (void)snprintf(ret,
-                   AWS_WORD_BYTES_MAX,
-                   "%.*s",
-                   (int)word.len,
-                   (const char *)word.data);
-}
-
 static void set_target(struct compile_context *c,
                        enum aws_service service,
                        struct compile_aws_name named,
@@ -115,10 +106,13 @@ static void set_target(struct compile_context *c,
                                 .resource = resource,
                                 .credentials = node->credentials};
 
-    copy_word(choose_region(node, backend->url, named), target.region);
+    text_copy(choose_region(node, backend->url, named),
+              target.region,
+              AWS_WORD_BYTES_MAX);
     if (service != AWS_NONE) {
-        copy_word(bytes_text(aws_services[service].signing_name),
-                  target.signing_name);
+        text_copy(bytes_text(aws_services[service].signing_name),
+                  target.signing_name,
+                  AWS_WORD_BYTES_MAX);
     }
     backend->aws = aws_target_copy(&target);
 }
@@ -196,8 +190,9 @@ static void use_signing(struct compile_context *c,
         .region = json_value_inside(json_value_find(config, "signingRegion"))};
 
     set_target(c, AWS_NONE, named, backend);
-    copy_word(json_value_inside(json_value_find(config, "signingServiceName")),
-              backend->aws->signing_name);
+    text_copy(json_value_inside(json_value_find(config, "signingServiceName")),
+              backend->aws->signing_name,
+              AWS_WORD_BYTES_MAX);
 }
 
 int compile_aws_hook(struct compile_context *c,

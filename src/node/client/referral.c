@@ -4,6 +4,7 @@
 #include "src/node/client/referral.h"
 
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/appsync/url.h"
 #include "proto/json/json.h"
 #include "src/node/client/client.h"
@@ -24,8 +25,7 @@ static void add_url(struct referral *r, struct bytes given, const char *api)
     struct url url;
     struct why why;
 
-    (void)snprintf(
-        text, sizeof(text), "%.*s", (int)given.len, (const char *)given.data);
+    text_copy(given, text, sizeof(text));
     if (r->count == URLS_MAX || url_parse(text, &url, &why) != 0) {
         return;
     }

@@ -3,6 +3,7 @@
 #include "src/node/monitor/health/backend_report.h"
 
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/metrics.h"
@@ -118,7 +119,7 @@ static void add(struct backend_report *r, struct bytes item, bool failing)
     p->kind = kind;
     p->failing = failing;
     p->node_count++;
-    (void)snprintf(p->name, sizeof(p->name), "%.*s", (int)name.len, name.data);
+    text_copy(name, p->name, sizeof(p->name));
 }
 
 void backend_report_merge(const struct bytes *arrays,

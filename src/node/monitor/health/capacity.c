@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/input/timestamp.h"
 #include "base/larger.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/metrics.h"
@@ -184,11 +185,7 @@ void capacity_describe(const struct capacity_entry *e,
         buffer_printf(&text, " of node %s", node);
     }
     describe_state(e, &text);
-    (void)snprintf(ret,
-                   CAPACITY_TEXT_BYTES,
-                   "%.*s",
-                   (int)text.len,
-                   (const char *)text.data);
+    text_copy(buffer_view(&text), ret, CAPACITY_TEXT_BYTES);
     buffer_done(&text);
 }
 
