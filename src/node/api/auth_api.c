@@ -206,8 +206,7 @@ enum problem auth_api_list(struct client *client, struct moment now)
                                   "There are too many revocations to list. All "
                                   "of them are in effect");
     }
-    http_answer(client, now, 200, "application/json", buffer_view(&out));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(&out));
 }
 
 struct auth_question {
@@ -255,8 +254,7 @@ enum problem auth_api_can(struct client *client, struct moment now)
         buffer_printf(
             text, "{\"allowed\":false,\"reason\":\"%s\"}", auth.reason);
     }
-    http_answer(client, now, 200, "application/json", buffer_view(text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(text));
 }
 
 enum problem auth_api_session(struct client *client,
@@ -282,6 +280,5 @@ enum problem auth_api_session(struct client *client,
     json_edit_flag(out, "development", o->development);
     json_edit_number(out, "now_ms", now.wall_ms);
     buffer_u8(out, '}');
-    http_answer(client, now, 200, "application/json", buffer_view(out));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(out));
 }

@@ -41,8 +41,7 @@ enum problem cluster_api_cells(struct client *client, struct moment now)
     CLEANUP(buffer_done) struct buffer text = {.cap = SIZE_MAX / 4};
 
     cluster->show(cluster->context, SHARD_CLUSTER_CELLS, &text);
-    http_answer(client, now, 200, "application/json", buffer_view(&text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(&text));
 }
 
 enum problem cluster_api_text(struct client *client, struct moment now)
@@ -93,8 +92,7 @@ enum problem cluster_api_urls(struct client *client, struct moment now)
     }
     buffer_clear(text);
     buffer_printf(text, "{\"urls\":%s}", referral.words.urls);
-    http_answer(client, now, 200, "application/json", buffer_view(text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(text));
 }
 
 /* {"node":"0123456789abcdef"} and nothing else. */

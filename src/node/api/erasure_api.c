@@ -728,6 +728,5 @@ enum problem erasure_api_list(struct client *client, struct moment now)
         json_edit_text(&out, "next", name);
     }
     buffer_u8(&out, '}');
-    http_answer(client, now, 200, "application/json", buffer_view(&out));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(&out));
 }

@@ -93,12 +93,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
 
 enum problem http_admin_live(struct client *client, struct moment now)
 {
-    http_answer(client,
-                now,
-                200,
-                "application/json",
-                bytes_text("{\"status\":\"ok\"}\n"));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, bytes_text("{\"status\":\"ok\"}\n"));
 }
 
 static enum problem answer(struct client *client,

@@ -51,6 +51,5 @@ enum problem http_token(struct client *client,
     buffer_decimal(text, smaller(expires_s, end_ms / 1000));
     buffer_text(text, "}");
     check(!text->overflowed);
-    http_answer(client, now, 200, "application/json", buffer_view(text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(text));
 }

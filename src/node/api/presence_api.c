@@ -48,7 +48,5 @@ enum problem presence_api(struct client *client, struct moment now)
     if (!owner_charge(client, &auth.grant->terms, shard->text.len)) {
         return PROBLEM_BUSY;
     }
-    http_answer(
-        client, now, 200, "application/json", buffer_view(&shard->text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(&shard->text));
 }

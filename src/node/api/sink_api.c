@@ -35,8 +35,7 @@ enum problem sink_api_list(struct client *client,
 
     buffer_clear(text);
     sink_status_print(client->shard, NULL, grant->admin, text);
-    http_answer(client, now, 200, "application/json", buffer_view(text));
-    return PROBLEM_NONE;
+    return http_answer_json(client, now, buffer_view(text));
 }
 
 /* A monitor gets the same refusal, and log line, as at any admin route. */

@@ -205,6 +205,14 @@ void http_answer(struct client *client,
     http_answer_end(client, now, body);
 }
 
+enum problem http_answer_json(struct client *client,
+                              struct moment now,
+                              struct bytes body)
+{
+    http_answer(client, now, 200, "application/json", body);
+    return PROBLEM_NONE;
+}
+
 /* An API that takes tokens adds the challenge of RFC 6750, 3. It shares one
  * header with the other, because many clients read only one. */
 static struct bytes challenge(const struct client *c, enum problem problem)

@@ -46,6 +46,12 @@ void http_answer(struct client *client,
                  const char *content_type,
                  struct bytes body);
 
+/* The same with status 200 and JSON. Returns PROBLEM_NONE, for a route to
+ * return in turn. */
+enum problem http_answer_json(struct client *client,
+                              struct moment now,
+                              struct bytes body);
+
 /* Answer what is wrong, with the problem's status and its name for HTTP
  * (problem.h). `words`: in place of the problem's, or NULL.
  * `allow`: the methods of the path, for PROBLEM_METHOD; NULL otherwise. */
