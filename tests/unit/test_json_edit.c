@@ -38,6 +38,22 @@ TAP_CASE(others_leaves_out_a_name_however_it_is_spelled)
     tap_equal_text(buffer_view(&out), "{\"b\":{\"a\":2}");
 }
 
+TAP_CASE(members_and_items_are_copied_after_those_that_are_there)
+{
+    static const char *const names[] = {"b", "absent", "a", NULL};
+    OUT(out);
+
+    buffer_u8(&out, '{');
+    json_edit_members(&out, bytes_text("{\"a\":1,\"b\":2,\"c\":3}"), names);
+    json_edit_others(&out, bytes_text("{\"d\":4}"), NULL);
+    json_edit_open(&out, "list", '[');
+    tap_check(json_edit_items(&out, bytes_text("[1,[2]]")) == 2);
+    tap_check(json_edit_items(&out, bytes_text("{\"no\":0}")) == 0);
+    tap_check(json_edit_items(&out, bytes_text("[3]")) == 1);
+    tap_equal_text(buffer_view(&out),
+                   "{\"b\":2,\"a\":1,\"d\":4,\"list\":[1,[2],3");
+}
+
 TAP_CASE(white_space_comes_and_goes_but_not_within_texts)
 {
     const char *plain = "{\"a\":[1,\" ,\\\" {\"],\"b\":{}}";

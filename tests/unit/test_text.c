@@ -415,4 +415,16 @@ TAP_CASE(text_takes_only_an_exact_prefix)
     tap_equal_text(rest, "value");
 }
 
+TAP_CASE(text_copy_cuts_what_does_not_fit)
+{
+    char out[4];
+
+    text_copy(bytes_of("abcdef", 2), out, sizeof(out));
+    tap_equal_text(bytes_text(out), "ab");
+    text_copy(bytes_text("abcdef"), out, sizeof(out));
+    tap_equal_text(bytes_text(out), "abc");
+    text_copy(bytes_of(NULL, 0), out, sizeof(out));
+    tap_equal_text(bytes_text(out), "");
+}
+
 TAP_MAIN()
