@@ -71,6 +71,9 @@ static void enqueue(struct newcomers *all, struct socket *s)
                                       : known         ? NEWCOMERS_BACKEND
                                                       : NEWCOMERS_STRANGER];
 
+    if (!s->stream.begun) {
+        shard_shelve(s->client, true);
+    }
     s->stream.shelved = true;
     list_remove(&s->watch_node);
     list_push_back(queue, &s->watch_node);
@@ -94,6 +97,9 @@ bool newcomers_shelve(struct newcomers *all, struct socket *s)
 
 static void unshelve(struct newcomers *all, struct socket *s)
 {
+    if (!s->stream.begun) {
+        shard_shelve(s->client, false);
+    }
     s->stream.shelved = false;
     socket_watch_add(all->watch, s);
     stream_read_now(&s->stream);

@@ -13,6 +13,9 @@
  * its own queue if its address has published before. That does not help a
  * backend that shares its address with the users.
  *
+ * A shelved handshake's timeout begins when the loop first reads it. Otherwise
+ * a long storm would close the clients that the loop had kept waiting.
+ *
  * A shelved socket is in its queue instead of the loop's socket_watch. */
 #ifndef IO_SERVER_NEWCOMERS_H
 #define IO_SERVER_NEWCOMERS_H

@@ -547,6 +547,17 @@ bool shard_is_newcomer(const struct client *client)
            !client->has_published;
 }
 
+void shard_shelve(struct client *c, bool shelved)
+{
+    const struct shard_limits *l = c->shard->options.rules.limits;
+
+    if (c->wait == (shelved ? CLIENT_WAIT_REQUEST : CLIENT_WAIT_IDLE) &&
+        l->idle_timeout_ms > l->request_timeout_ms) {
+        client_wait_start(
+            c, shelved ? CLIENT_WAIT_IDLE : CLIENT_WAIT_REQUEST, c->shard->now);
+    }
+}
+
 bool shard_is_subscriber(const struct client *client)
 {
     return client->subscription_count > 0;

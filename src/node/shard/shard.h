@@ -183,6 +183,11 @@ bool shard_wants_read(const struct client *client);
  * that no user notices yet if its input waits. */
 bool shard_is_newcomer(const struct client *client);
 
+/* The loop postpones the client's first read, or gets to it. Meanwhile the
+ * client counts as idle, so its wait has a bound and a full node can close it.
+ * The time for its request begins again afterwards. */
+void shard_shelve(struct client *c, bool shelved);
+
 /* Whether the client has a subscription. */
 bool shard_is_subscriber(const struct client *client);
 
