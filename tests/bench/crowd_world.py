@@ -20,6 +20,7 @@ from lib import tap
 from lib.cluster import Cluster, Member
 from lib.http import Http
 from lib.node import BUILD, raise_descriptors, weir
+from lib.pki import Authority
 from lib.timeouts import HANG_S
 
 GENERATOR = BUILD.resolve() / "tests/bench/load"
@@ -61,6 +62,7 @@ class Shape:
     presence: bool = True
     watch: bool = True
     cursors: bool = False
+    tls: bool = False
     readers: int = 0
     filters: bool = False
 
@@ -124,14 +126,23 @@ class World:
         key = weir("key", "issue", "--issuer", home / "issuer", "--admin",
                    "--valid", "24h", "--publish", "*", "--subscribe", "*")
         (home / "key").write_text(key.strip())
+        if shape.tls:
+            certificate, private = Authority().issue("node")
+            for node in self.cluster:
+                node.namespaces += f"""
+                    tls {{ listen = {node.host}:{node.fixed[1]}
+                          certificate = "{certificate}"
+                          key = "{private}" }}"""
         self.cluster.start()
+        ports = [node.fixed[1] if shape.tls else node.port
+                 for node in self.cluster]
         words = [str(GENERATOR), "protocol=appsync", "mode=crowd",
-                 "ports=" + ",".join(str(node.port) for node in self.cluster),
+                 "ports=" + ",".join(map(str, ports)),
                  f"key={key.strip()}",
                  f"secret={'' if shape.shared_key else secret}",
                  *(f"{name}={getattr(shape, name):d}" for name in
                    ("rooms", "room_size", "presence", "watch", "cursors",
-                    "readers", "filters"))]
+                    "readers", "filters", "tls"))]
         count = max(shape.generators,
                     math.ceil(shape.users / (soft - SPARE_DESCRIPTORS)))
         for index in range(count):
