@@ -13,7 +13,7 @@
  * then waits until the replay calls reader_found().
  *
  * A new option needs its parser, a line in reader_open(), and the code that
- * uses it. tests/e2e/reader_pairs.test tries it with every other option. */
+ * uses it. The test of pairs tries it with every other option. */
 #ifndef NODE_READER_READER_H
 #define NODE_READER_READER_H
 

@@ -111,6 +111,26 @@ static void count_paced(const struct replay *replay,
     }
 }
 
+/* A page that was read backwards has no events to give. */
+static void give_back(struct replay *replay, const struct replay_page *page)
+{
+    struct subscription *s = replay->subscription;
+    bool found =
+        page->mode == REPLAY_MODE_LAST && page->next.mode != REPLAY_MODE_LAST;
+
+    if (found && s->format->live) {
+        reader_trace_found(s, page->next.place, &page->at);
+    }
+    if (found && s->format->found != NULL && !s->format->found(s, page)) {
+        return;
+    }
+    if (page->older) {
+        s->format->older(s, &page->at);
+    }
+    go_on(replay, page);
+    replay_queue_offer(s->client);
+}
+
 static void give_one(struct replay *replay,
                      const struct replay_page *page,
                      struct moment now)
@@ -128,20 +148,7 @@ static void give_one(struct replay *replay,
         return;
     }
     if (replay_mode_is_back(page->mode)) {
-        bool found = page->mode == REPLAY_MODE_LAST &&
-                     page->next.mode != REPLAY_MODE_LAST;
-
-        if (found && s->format->live) {
-            reader_trace_found(s, page->next.place, &page->at);
-        }
-        if (found && s->format->found != NULL && !s->format->found(s, page)) {
-            return;
-        }
-        if (page->older) {
-            s->format->older(s, &page->at);
-        }
-        go_on(replay, page);
-        replay_queue_offer(client);
+        give_back(replay, page);
         return;
     }
     if (page->gapped) {
