@@ -5,7 +5,7 @@
 
 #include "tests/lib/tap.h"
 
-static const uint8_t psk[HANDSHAKE_PSK_BYTES] =
+static const uint8_t psk[HANDSHAKE_PSK_BYTES + 1] =
     "!verysecretverysecretverysecret!";
 
 struct pair {
