@@ -4,6 +4,10 @@
 check_LIBRARIES += libtap.a libreplay.a
 libtap_a_SOURCES = \
 	%D%/lib/auth_world.h \
+	%D%/lib/cursor_check.c \
+	%D%/lib/cursor_check.h \
+	%D%/lib/access_check.c \
+	%D%/lib/access_check.h \
 	%D%/lib/hub_check.c \
 	%D%/lib/hub_check.h \
 	%D%/lib/index_check.c \
@@ -14,8 +18,14 @@ libtap_a_SOURCES = \
 	%D%/lib/link_check.h \
 	%D%/lib/log_check.c \
 	%D%/lib/log_check.h \
+	%D%/lib/log_loss_check.c \
+	%D%/lib/log_loss_check.h \
+	%D%/lib/log_edit_check.c \
+	%D%/lib/log_edit_check.h \
 	%D%/lib/membership_check.c \
 	%D%/lib/membership_check.h \
+	%D%/lib/ping_check.c \
+	%D%/lib/ping_check.h \
 	%D%/lib/replication_check.c \
 	%D%/lib/replication_check.h \
 	%D%/lib/resume_check.c \

@@ -115,10 +115,6 @@ bool cursor_expand(const struct cursor_fold *fold,
                    struct vector *at,
                    struct vector *snapshot);
 
-/* Assert the invariants of a cursor that a node has made. For tests only,
- * because a client can send any other. */
-void cursor_check(const struct cursor *c);
-
 /* How many entries it takes. */
 static inline size_t cursor_ended_size(const struct cursor_ended *e)
 {

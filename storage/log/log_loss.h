@@ -131,9 +131,6 @@ void log_loss_done(struct log *log);
 void log_loss_begin(struct log *log);
 void log_loss_end(struct log *log, bool committed);
 
-/* Ends the process unless the record's invariants are true. */
-void log_loss_check(struct log *log);
-
 /* What the name has lost of one origin. Under known_lock. */
 struct loss_bounds log_loss_of(const struct log *log,
                                const struct log_origin *o,

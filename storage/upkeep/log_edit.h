@@ -88,9 +88,6 @@ int log_edit_places(struct log *log,
                     size_t count,
                     struct why *why);
 
-/* Assert that the tables agree with the records. It reads the whole log. */
-void log_edit_check(struct log *log);
-
 /* The rest is for `choose`, and returns LMDB's errors. */
 
 /* The cursor is at `place`. A damaged `record` has no channel and no origin. */

@@ -9,6 +9,7 @@
 #include "storage/upkeep/log_repair.h"
 #include "storage/upkeep/log_scrub.h"
 #include "tests/fault/storm.h"
+#include "tests/lib/log_edit_check.h"
 #include "tests/lib/log_fixture.h"
 
 #define HOLES_MAX 256

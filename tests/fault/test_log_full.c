@@ -8,6 +8,7 @@
 #include "storage/upkeep/log_edit.h"
 #include "storage/upkeep/log_partition.h"
 #include "tests/lib/log_child.h"
+#include "tests/lib/log_edit_check.h"
 #include "tests/lib/log_fixture.h"
 
 #include <fcntl.h>

@@ -7,6 +7,7 @@
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
+#include "tests/lib/log_edit_check.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/tap.h"
 

@@ -11,6 +11,7 @@
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "tests/lib/index_check.h"
+#include "tests/lib/log_loss_check.h"
 
 struct checking {
     struct log *log;

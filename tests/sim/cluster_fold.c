@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "src/node/scope/origin_table.h"
+#include "tests/lib/cursor_check.h"
 
 #include <stdio.h>
 

@@ -14,6 +14,8 @@
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscriber.h"
+#include "tests/lib/access_check.h"
+#include "tests/lib/ping_check.h"
 #include "tests/lib/resume_disk.h"
 #include "tests/sim/cluster_source.h"
 #include "tests/sim/cluster_store.h"

@@ -2,6 +2,7 @@
 /* An event stream of the namespace "engine", checked against the model. */
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "tests/lib/cursor_check.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_source.h"
 

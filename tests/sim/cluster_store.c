@@ -13,6 +13,8 @@
 #include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_edit.h"
+#include "tests/lib/log_edit_check.h"
+#include "tests/lib/log_loss_check.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
 

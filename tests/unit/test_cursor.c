@@ -3,6 +3,7 @@
 #include "proto/appsync/cursor.h"
 
 #include "base/event/event.h"
+#include "tests/lib/cursor_check.h"
 #include "tests/lib/tap.h"
 
 static struct vector vector_of_three(void)

@@ -3,6 +3,7 @@
 #include "base/splitmix.h"
 #include "src/node/config/rollout.h"
 #include "src/node/scope/origin_table.h"
+#include "tests/lib/cursor_check.h"
 #include "tests/lib/tap.h"
 
 static struct vector have;

@@ -63,7 +63,4 @@ void access_drop(struct subscription *s);
 void access_recheck(struct shard *shard, const struct recheck *recheck);
 void access_continue(struct shard *shard, size_t visits_max);
 
-/* Between two steps: abort unless requests and questions are consistent. */
-void access_check(const struct shard *shard);
-
 #endif

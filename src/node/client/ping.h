@@ -31,7 +31,4 @@ static inline bool ping_covers(uint32_t pong, uint32_t ping)
 struct ping_waiters *ping_waiters(struct client *c);
 void ping_release(struct client *c);
 
-/* Abort unless the invariants of the client's waiters are true. */
-void ping_check(const struct client *c);
-
 #endif
