@@ -192,9 +192,9 @@ WEIR_ENGINE([postgres], [POSTGRES], [libpq], [libpq-dev])
 
 AC_LANG_PUSH([C])
 dnl weir is written in C23. The compilers of Debian 12 know it as C2x.
-WEIR_FLAG([STD_CFLAGS], [-std=c23], [],
-    [WEIR_FLAG([STD_CFLAGS], [-std=c2x], [],
-        [AC_MSG_ERROR([$CC does not support C23. Use GCC 16, or at least 12])])])
+WEIR_FLAG([STD_CFLAGS], [-std=c23])
+AS_IF([test -z "$STD_CFLAGS"], [WEIR_FLAG([STD_CFLAGS], [-std=c2x], [],
+    [AC_MSG_ERROR([$CC does not support C23. Use GCC 16, or at least 12])])])
 
 dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 m4_foreach_w([weir_flag],
