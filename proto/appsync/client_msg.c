@@ -289,6 +289,7 @@ static void take_value(struct msg_reading *r,
         break;
     case MEMBER_PROGRESS:
         r->msg->options.progress = take_flag(r, member, m->value);
+        r->msg->options.declines_progress = m->value.type == JSON_FALSE;
         break;
     case MEMBER_SHALLOW:
         r->msg->options.shallow = take_flag(r, member, m->value);

@@ -31,10 +31,11 @@ struct replay_request {
 
 /* What a reader can ask for besides (doc/reference/streams.md). */
 struct reader_options {
-    bool live;         /* a message at the end of the replay */
-    bool until_end;    /* it stops at the end of its channel's stream */
-    bool batch;        /* one message for the events that are ready together */
-    bool progress;     /* newer cursors while its channels are quiet */
+    bool live;      /* a message at the end of the replay */
+    bool until_end; /* it stops at the end of its channel's stream */
+    bool batch;     /* one message for the events that are ready together */
+    bool progress;  /* newer cursors while its channels are quiet */
+    bool declines_progress; /* so that a filter does not imply it */
     bool observes;     /* "confirm":false: its pongs confirm nothing to sinks */
     bool shallow;      /* a wildcard of values stands for one segment */
     bool has_interval; /* it has sent intervalMs */

@@ -9,13 +9,13 @@
 #include "src/node/replay/replay_cursor.h"
 
 /* A filtered reader's cursor lags by at most this part of a window. */
-#define WINDOW_PARTS 4
+#define WINDOW_PARTS 2
 
 /* These bound the cost for a crowd with a very small window, whose cursors then
  * lag further: the time between keep-alives, and the readers that one event
  * visits. */
 #define INTERVAL_MS_MIN 500
-#define VISITS_MAX 32
+#define VISITS_MAX 16
 
 /* About what a record adds to its event's content. */
 #define RECORD_BYTES 128
@@ -56,13 +56,14 @@ void progress_send(struct client *client)
     }
 }
 
-static const struct log_window *window_of(const struct shard *shard,
-                                          struct bytes channel)
+/* NULL: the channel has no history. */
+static const struct namespace_rules *rules_of(const struct shard *shard,
+                                              struct bytes channel)
 {
     const struct namespace_rules *rules =
         apis_namespace(shard->options.config, event_namespace(channel));
 
-    return rules != NULL && rules->history ? &rules->window : NULL;
+    return rules != NULL && rules->history ? rules : NULL;
 }
 
 static bool hides_events(const struct subscription *s)
@@ -76,10 +77,10 @@ uint64_t progress_interval_ms(const struct subscription *s)
 
     for (size_t i = hides_events(s) && !s->until_end ? s->link_count : 0;
          i-- > 0;) {
-        const struct log_window *w =
-            window_of(s->client->shard, s->links[i].topic->node.key);
+        const struct namespace_rules *r =
+            rules_of(s->client->shard, s->links[i].topic->node.key);
 
-        ms = w != NULL ? smaller(ms, w->age_max_ms / WINDOW_PARTS) : ms;
+        ms = r != NULL ? smaller(ms, r->source_age_ms / WINDOW_PARTS) : ms;
     }
     return larger(ms, INTERVAL_MS_MIN);
 }
@@ -100,13 +101,12 @@ uint64_t progress_keepalive_ms(const struct client *client, uint64_t ms)
 static uint64_t stale_place(const struct shard *shard, const struct event *e)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
-    const struct log_window *w = window_of(shard, e->channel);
-    uint64_t count =
-        w == NULL
-            ? UINT64_MAX
-            : smaller(w->channel.events_max,
-                      w->channel.bytes_max / (e->content.len + RECORD_BYTES)) /
-                  WINDOW_PARTS;
+    const struct namespace_rules *r = rules_of(shard, e->channel);
+    uint64_t count = r == NULL ? UINT64_MAX
+                               : smaller(r->window.channel.events_max,
+                                         r->window.channel.bytes_max /
+                                             (e->content.len + RECORD_BYTES)) /
+                                     WINDOW_PARTS;
     uint64_t place = count < e->place
                          ? lookup->last(lookup->context, e->channel, count + 1)
                          : 0;

@@ -8,8 +8,8 @@
  *
  * A filter implies the option, except with until=end. The events that it hides
  * push each other out of their channel's window, which can take less time than
- * a keep-alive. So such a reader also gets a cursor when its last one is a
- * quarter of a window old. */
+ * a keep-alive. So such a reader also gets a cursor when its last one is half a
+ * window old. */
 #ifndef NODE_FANOUT_PROGRESS_H
 #define NODE_FANOUT_PROGRESS_H
 

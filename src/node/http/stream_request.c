@@ -69,6 +69,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     }
     if (bytes_equal_text(name, "progress")) {
         request->options.progress = query_is_true(value);
+        request->options.declines_progress = query_is_false(value);
     }
     if (bytes_equal_text(name, "intervalMs") &&
         json_value_type(value) == JSON_NUMBER) {
@@ -234,6 +235,10 @@ enum problem stream_request_read(struct client *client,
 
     memset(request, 0, offsetof(struct stream_request, begin.after));
     request->client = client;
+
+    /* httpx-sse takes an id without data for an empty event. */
+    request->options.declines_progress = bytes_contain_text(
+        http_request_field(client->request, "user-agent"), "python-httpx/");
     problem = read_query(client, request);
     return problem != PROBLEM_NONE ? problem
                                    : read_last_event_id(client, request);

@@ -149,7 +149,8 @@ static struct subscription *subscribe(struct reader_request *r,
     s->observes = o->observes;
     s->filter_ignored = o->filter_ignored;
     s->progress = format->progress != NULL &&
-                  (o->progress || (r->filter != NULL && !o->until_end));
+                  (o->progress || (r->filter != NULL && !o->until_end &&
+                                   !o->declines_progress));
     if (r->filter != NULL) {
         subscription_set_filter(s, r->filter);
         r->filter = NULL;
