@@ -214,6 +214,7 @@ static void print_start(struct scene *s, struct buffer *out)
         buffer_text(out, "\"complete\":true");
         break;
     case 3:
+    case 5:
         buffer_printf(out, "\"last\":%d", 1 + (int)below(s, 12));
         break;
     case 4:
@@ -623,7 +624,8 @@ static uint64_t pages_of(const char *channel, size_t readers, size_t apart)
     for (size_t i = 0; i < readers; i++) {
         peers[i] = seeker(w, channel, EVENTS - i * apart);
     }
-    replay_go_on(w);
+    w->pages_per_turn = 1; /* as in a node, after a shared page */
+    shard_world_settle(w);
     for (size_t i = 0; i < readers; i++) {
         tap_check(has_found(peers[i], EVENTS - i * apart));
     }
@@ -632,8 +634,6 @@ static uint64_t pages_of(const char *channel, size_t readers, size_t apart)
     return pages;
 }
 
-/* The members that a page serves go on in a later group. So at worst, a group
- * begins at each page. */
 TAP_CASE(a_crowd_needs_far_fewer_pages_than_its_members_alone)
 {
     static const char *const channels[] = {"/default/a", "/default/*"};
@@ -649,9 +649,76 @@ TAP_CASE(a_crowd_needs_far_fewer_pages_than_its_members_alone)
                (int)together,
                (int)scattered);
         tap_check(one >= 10 && together <= one + 1);
-        tap_check(scattered <= one * (one + 1) / 2 &&
-                  scattered < GATHER_CROWD * one / 8);
+        tap_check(scattered <= one + 1);
     }
+}
+
+/* It asks for its last two events, of which the log has at most one. */
+static struct shard_peer *searcher(struct shard_world *w, size_t place)
+{
+    char members[96];
+
+    (void)snprintf(members,
+                   sizeof(members),
+                   "\"replay\":{\"last\":2},\"filter\":{\"k\":[%zu]}",
+                   place);
+    return replay_subscriber(w, "/default/a", members);
+}
+
+/* They come a page apart, so that each would begin a group of its own. */
+static uint64_t pages_of_searches(size_t readers)
+{
+    enum { EVENTS = 4000 };
+    struct shard_world *w = world_of(EVENTS);
+    struct shard_peer *peers[READERS];
+    uint64_t pages;
+
+    shard_world_page_events(w, 50);
+    w->pages_per_turn = 1;
+    for (size_t i = 0; i < readers; i++) {
+        peers[i] = searcher(w, EVENTS - i);
+        (void)shard_world_turn(w);
+        (void)shard_world_turn(w);
+    }
+    shard_world_settle(w);
+    for (size_t i = 0; i < readers; i++) {
+        char text[32];
+
+        (void)snprintf(text, sizeof(text), "{\\\"n\\\":%zu,", EVENTS - i);
+        tap_check(strstr(shard_peer_lines(peers[i]), text) != NULL);
+    }
+    pages = w->metrics.replay_pages;
+    shard_world_free(w);
+    return pages;
+}
+
+TAP_CASE(searches_that_come_one_by_one_share_their_pages)
+{
+    uint64_t one = pages_of_searches(1);
+    uint64_t crowd = pages_of_searches(READERS);
+
+    printf("# %d pages for one, %d for a crowd\n", (int)one, (int)crowd);
+    tap_check(one >= 20 && crowd <= 3 * one + 4 * READERS);
+}
+
+TAP_CASE(a_long_search_takes_turns_with_the_other_replays_of_its_client)
+{
+    struct shard_world *w = world_of(4000);
+    struct shard_peer *p;
+    const char *lines;
+
+    shard_world_page_events(w, 50);
+    p = searcher(w, 0);
+    (void)shard_world_turn(w);
+    replay_subscribe_as(p, "t", "/default/*", "\"replay\":{\"last\":1}");
+    w->pages_per_turn = 1;
+    for (int turn = 0; turn < 12; turn++) {
+        (void)shard_world_turn(w);
+    }
+    lines = shard_peer_lines(p);
+    tap_check(strstr(lines, "\"type\":\"data\",\"id\":\"t\"") != NULL);
+    tap_check(strstr(lines, "\"id\":\"s\"") == NULL);
+    shard_world_free(w);
 }
 
 /* So many readers of /default/a stay behind, because their sockets are full. */

@@ -164,8 +164,11 @@ static void add(struct log_page_reading *r,
                 const struct log_page_record *record,
                 enum event_state state)
 {
-    struct log_page_record *added = log_page_add(
-        r->page, record, state, state == EVENT_RETAINED && !r->back);
+    /* A search needs only places, unless its filters have yet to see them. */
+    bool with_text =
+        state == EVENT_RETAINED && (!r->back || r->request->shared);
+    struct log_page_record *added =
+        log_page_add(r->page, record, state, with_text);
 
     if (r->listed) {
         added->after_corrupt = pass_corrupt(r, record->place);

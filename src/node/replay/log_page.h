@@ -19,7 +19,7 @@
 struct erasure_table;
 struct subscription;
 
-/* A page of history ends after so many filtered_bytes, unless it has `last`. An
+/* A page of history ends after so many filtered_bytes. An
  * event counts as its content and LOG_PAGE_FILTERED_OVERHEAD. */
 #define LOG_PAGE_FILTERED_BYTES_MAX ((size_t)16 << 20)
 #define LOG_PAGE_FILTERED_OVERHEAD 256
@@ -27,6 +27,7 @@ struct subscription;
 /* What a page is to hold. Everything that it points to is borrowed. */
 struct log_page_request {
     const struct subscription *subscription;
+    bool shared;  /* see replay_share.h */
     bool filters; /* its events will be parsed for a filter */
     bool cursors; /* the subscription's format has cursors, and so gaps */
 

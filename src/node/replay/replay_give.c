@@ -310,7 +310,7 @@ static bool take_back(struct shard *shard,
     back->bytes -= smaller(read->bytes, back->bytes);
     back->filtered += read->filtered_bytes;
     if (back->filtered > LOG_PAGE_FILTERED_BYTES_MAX && back->last > 0 &&
-        page->representative->before != NULL && !full) {
+        !page->representative->subscription->format->live && !full) {
         /* History's `previous` then lets the client continue the search. */
         back->first_place = read->covered_place;
         full = true;
@@ -325,24 +325,7 @@ static bool take_back(struct shard *shard,
     return readable;
 }
 
-/* A member without an event stays in the group. One that is far behind must not
- * hold up its client's other replays for so long. */
-static void pass_share(struct replay_page *page, struct replay *replay)
-{
-    page->next = replay->position;
-    page->next.place = page->share->end + 1;
-    vector_copy(&page->at, replay->at);
-    vector_merge(&page->at, &page->share->passed);
-    replay_narrow(replay, &page->at);
-    if (replay->node.next != replay->node.prev &&
-        replay_distance(replay) > REPLAY_NEAR_PLACES) {
-        go_on(replay, page);
-        replay_queue_offer(replay->subscription->client);
-    } else {
-        replay_advance(replay, page);
-    }
-}
-
+/* Give a member of a shared group its part of a page that was read forwards. */
 static void give_share(struct shard *shard,
                        struct moment now,
                        struct replay *replay)
@@ -350,49 +333,56 @@ static void give_share(struct shard *shard,
     struct replay_page *page = &shard->replays->page;
     struct replay_share *share = page->share;
     uint64_t place = replay->position.place;
-    bool serves = (place <= share->end || share->present) &&
-                  vector_covers(replay->at, &share->at);
 
     replay->alone = share->cut && place <= share->end + CUT_PLACES;
-    if (serves && !replay_share_select(share, replay)) {
-        pass_share(page, replay);
-    } else if (serves) {
-        replay_queue_leave_group(replay);
-        if (client_takes_page(replay->subscription->client)) {
-            replay_page_begin(shard, page, replay);
-            if (replay_page_take(shard, page, &share->own)) {
-                give_one(replay, page, now);
-            }
-            share->cost += larger(page->bytes, GIVEN_BYTES_MIN);
-            delivery_truncate(&shard->fanout->deliveries, page->mark);
-            replay_queue_offer(replay->subscription->client);
-        }
+    if ((place > share->end && !share->present) ||
+        !vector_covers(replay->at, &share->at)) {
         return;
     }
-    if (replay->alone) {
-        replay_queue_regroup(replay);
+    if (!replay_share_select(share, replay)) {
+        page->next = replay->position;
+        page->next.place = share->end + 1;
+        vector_copy(&page->at, replay->at);
+        vector_merge(&page->at, &share->passed);
+        replay_narrow(replay, &page->at);
+        replay_advance(replay, page);
+    } else if (client_takes_page(replay->subscription->client)) {
+        replay_page_begin(shard, page, replay);
+        if (replay_page_take(shard, page, &share->own)) {
+            give_one(replay, page, now);
+        }
+        share->cost += larger(page->bytes, GIVEN_BYTES_MIN);
+        delivery_truncate(&shard->fanout->deliveries, page->mark);
+    } else {
+        replay_queue_leave_group(replay);
+        replay->alone = true;
     }
 }
 
 /* What one member gets does not concern the others, which are other clients. */
-static size_t give_shared(struct shard *shard,
-                          struct moment now,
-                          const struct log_page *read)
+static void give_shared(struct shard *shard,
+                        struct moment now,
+                        const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
-    size_t cost = 0;
 
     replay_share_take(shard, read);
     list_each_safe(node, &page->group->members)
     {
-        give_share(shard, now, list_entry(node, struct replay, wait_node));
-        if ((cost = page->share->cost) >= REPLAY_GIVE_BYTES_MAX) {
+        struct replay *replay = list_entry(node, struct replay, wait_node);
+
+        if (page->share->back) {
+            replay_share_search(page->share, replay);
+        } else {
+            give_share(shard, now, replay);
+        }
+        replay_queue_stay(replay, page->group);
+        if (page->share->cost >= REPLAY_GIVE_BYTES_MAX) {
             break;
         }
     }
     replay_share_free(page->share);
     page->share = NULL;
-    return cost;
 }
 
 size_t replay_give(struct shard *shard,
@@ -407,7 +397,9 @@ size_t replay_give(struct shard *shard,
     check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
     if (page->share != NULL) {
-        bytes = give_shared(shard, now, read);
+        /* This ends the turn, so that the members' output leaves first. */
+        give_shared(shard, now, read);
+        bytes = REPLAY_GIVE_BYTES_MAX;
     } else if (r->ahead && downtime_covers(&shard->options,
                                            &shard->fanout->vector,
                                            r->at,

@@ -166,10 +166,10 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
                                   .event_bytes = overhead};
     ret->filters = subscription_filter(ret->subscription) != NULL;
     ret->cursors = ret->subscription->format->cursors;
-    if (replay_mode_is_back(page->mode)) {
-        request_back(shard, page, ret);
-    } else if (group->shared && group->members.next != group->members.prev) {
+    if (group->shared && group->members.next != group->members.prev) {
         page->share = replay_share_new(representative, ret);
+    } else if (replay_mode_is_back(page->mode)) {
+        request_back(shard, page, ret);
     }
     return true;
 }

@@ -46,6 +46,7 @@ struct group_key {
 void replay_queue_init(struct replay_queue *queue, uint64_t seed)
 {
     map_init(&queue->groups, seed);
+    map_init(&queue->searches, seed);
     list_init(&queue->groups_due);
     list_init(&queue->groups_apart);
     list_init(&queue->walkless);
@@ -81,12 +82,15 @@ static void dequeue(struct replay_queue *queue, struct replay_group *group)
     }
 }
 
-static void close_group(struct replay_queue *queue, struct replay_group *group)
+static void move_group(struct replay_group *group, struct map *map)
 {
-    if (!group->closed) {
-        map_remove(&queue->groups, &group->node);
+    if (group->map != NULL) {
+        map_remove(group->map, &group->node);
     }
-    group->closed = true;
+    group->map = map;
+    if (map != NULL) {
+        map_insert(map, &group->node, group->node.key);
+    }
 }
 
 static void free_group(struct replay_queue *queue, struct replay_group *group)
@@ -94,7 +98,7 @@ static void free_group(struct replay_queue *queue, struct replay_group *group)
     check(list_empty(&group->members));
     dequeue(queue, group);
     share_release(&queue->shares, group->user, 1);
-    close_group(queue, group);
+    move_group(group, NULL);
     free(group);
 }
 
@@ -109,6 +113,7 @@ void replay_queue_done(struct replay_queue *queue)
                               queue_node));
     }
     map_done(&queue->groups);
+    map_done(&queue->searches);
     buffer_done(&queue->key);
 }
 
@@ -128,14 +133,22 @@ void replay_queue_room(const struct replay *replay,
 }
 
 /* Whether it can take the pages of a shared group. For a cursor that is ahead,
- * the read would hide other duplicates. */
+ * the read would hide other duplicates. A member does not yield to its client's
+ * other replays, so it must have none or be near the present. Most searches end
+ * with their first page. */
 static bool shares(const struct replay *replay)
 {
     const struct subscription *s = replay->subscription;
+    bool only = replay->node.next == replay->node.prev;
 
-    return subscription_filter(s) != NULL && s->format->live &&
-           !replay->alone && !replay->ahead && replay->allowed_place == 0 &&
-           replay->position.mode == REPLAY_MODE_FORWARD &&
+    if (subscription_filter(s) == NULL || !s->format->live || replay->alone ||
+        replay->ahead || replay->allowed_place != 0) {
+        return false;
+    }
+    if (replay_is_searching(replay)) {
+        return only && !s->restricted && replay->position.back.filtered > 0;
+    }
+    return (only || replay_distance(replay) < REPLAY_NEAR_PLACES) &&
            !(s->scope != NULL &&
              scope_check_pending(s->scope, replay->at, 0)) &&
            !replay_queue_is_ahead(replay);
@@ -151,7 +164,7 @@ static struct bytes shared_key_of(struct replay_queue *queue,
     uint64_t far = replay_distance(replay) / REPLAY_NEAR_PLACES;
 
     buffer_clear(&queue->key);
-    buffer_u64(&queue->key, UINT64_MAX);
+    buffer_u64(&queue->key, UINT64_MAX - replay->position.mode);
     buffer_u64(&queue->key, (uint64_t)__builtin_clzll(2 * far + 1) / 3);
     buffer_u64(&queue->key, (uintptr_t)s->scope);
     for (size_t i = 0; i < s->link_count; i++) {
@@ -199,7 +212,7 @@ static struct replay_group *new_group(struct replay_queue *queue,
     struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
 
     group->again_count = 0;
-    group->closed = false;
+    group->map = &queue->groups;
     memcpy(group->key, key.data, key.len);
     list_init(&group->members);
     group->user = user;
@@ -221,6 +234,7 @@ static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
             : new_group(queue, key, replay->subscription->client->user);
 
     group->shared = shared;
+    group->searches = shared && replay_is_searching(replay);
     list_push_back(&group->members, &replay->wait_node);
     replay->awaits = REPLAY_AWAITS_PAGE;
 }
@@ -236,6 +250,20 @@ void replay_queue_regroup(struct replay *replay)
     if (replay->awaits == REPLAY_AWAITS_PAGE) {
         replay_queue_leave_group(replay);
         replay_queue_offer(replay->subscription->client);
+    }
+}
+
+void replay_queue_stay(struct replay *replay, struct replay_group *group)
+{
+    struct client *c = replay->subscription->client;
+
+    if (c->replays.next != &replay->node || !shares(replay) ||
+        !bytes_equal(shared_key_of(&c->shard->replays->queue, replay),
+                     group->node.key)) {
+        replay_queue_regroup(replay);
+    } else if (replay->awaits == REPLAY_AWAITS_TURN) {
+        list_push_back(group->members.next, &replay->wait_node);
+        replay->awaits = REPLAY_AWAITS_PAGE;
     }
 }
 
@@ -347,7 +375,8 @@ void replay_queue_turn(struct replay *replay)
         return;
     }
     replay->awaits = REPLAY_AWAITS_TURN;
-    if (replay_is_searching(replay) && !list_empty(turns)) {
+    if (replay_is_searching(replay) && replay->position.back.filtered == 0 &&
+        !list_empty(turns)) {
         const struct replay *first =
             list_entry(turns->next, struct replay, node);
 
@@ -457,15 +486,24 @@ struct replay *replay_queue_member(struct replay_group *group)
     return NULL;
 }
 
+/* A search sends nothing until it ends, so a new group of searches loses little
+ * by giving its turns to the one before it. Its members gather meanwhile. */
 struct replay_group *replay_queue_next(struct replay_queue *queue)
 {
     while (!list_empty(&queue->groups_due)) {
         struct replay_group *group =
             list_entry(queue->groups_due.next, struct replay_group, queue_node);
+        struct map_node *begun =
+            group->searches ? map_find(&queue->searches, group->node.key)
+                            : NULL;
 
+        if (begun != NULL && begun != &group->node) {
+            replay_queue_served(queue, group);
+            group = map_entry(begun, struct replay_group, node);
+        }
         if (replay_queue_member(group) != NULL) {
             if (group->shared) {
-                close_group(queue, group);
+                move_group(group, group->searches ? &queue->searches : NULL);
             }
             return group;
         }

@@ -30,12 +30,14 @@ struct replay_group {
     unsigned again_count; /* in a row, its page was read again */
     uint32_t user;        /* of its first member */
     bool shared;
-    bool closed; /* it is shared and has begun, so no key finds it */
+    bool searches;
+    struct map *map; /* that has `node`; may be NULL */
     uint8_t key[];
 };
 
 struct replay_queue {
-    struct map groups;
+    struct map groups;   /* that admit members; a shared one, until it begins */
+    struct map searches; /* the shared searches that have begun */
     struct list groups_due; /* the next to read first */
     struct list groups_apart;
     struct replay_group *extra; /* the one of those that is due, or NULL */
@@ -56,6 +58,10 @@ void replay_queue_leave(struct replay *replay);
 /* It awaits its turn again, and joins no group until the next offer. */
 void replay_queue_leave_group(struct replay *replay);
 
+/* After a page of that shared group: the replay keeps or gets back its place
+ * there if the group still suits it, also if its client has output. */
+void replay_queue_stay(struct replay *replay, struct replay_group *group);
+
 /* Its position has changed, so it may want another page than its group. */
 void replay_queue_regroup(struct replay *replay);
 
@@ -63,7 +69,8 @@ void replay_queue_regroup(struct replay *replay);
 void replay_queue_check(const struct replay *replay);
 
 /* It has its turn after its client's other replays. One that searches for its
- * start comes first, because its client waits for the confirmation. */
+ * start comes first, because its client waits for the confirmation. That ends
+ * once its filter has hidden an event, as the search may then be long. */
 void replay_queue_turn(struct replay *replay);
 
 /* The same, once the shard has walked to where it may begin. */

@@ -24,9 +24,10 @@ struct replay *replay_share_first(struct replay_group *group)
     {
         struct replay *r = list_entry(node, struct replay, wait_node);
 
-        if (r->position.place < first->position.place ||
-            (r->position.place == first->position.place &&
-             !vector_covers(r->at, first->at))) {
+        if (r->position.place == first->position.place
+                ? !vector_covers(r->at, first->at)
+                : (r->position.place > first->position.place) ==
+                      group->searches) {
             first = r;
         }
     }
@@ -44,8 +45,11 @@ struct replay_share *replay_share_new(const struct replay *first,
     vector_copy(&share->at, first->at);
     log_page_init(&share->own);
     request->subscription = share->unlimited;
-    request->cursors = true;
-    request->position = (struct replay_position){.place = share->from,
+    request->cursors = request->shared = true;
+    share->back = replay_is_searching(first);
+    request->count_max = UINT64_MAX;
+    request->position = (struct replay_position){.mode = first->position.mode,
+                                                 .place = share->from,
                                                  .since_place = request->until};
     request->bytes_max = PAGE_BYTES;
     request->event_bytes = EVENT_BYTES;
@@ -71,10 +75,12 @@ static bool cuts(const struct replay_share *share,
     uint64_t had = vector_get(&share->passed, r->origin);
     bool scan = subscription_channel(share->unlimited).len == 0;
 
-    return r->after_corrupt ||
-           (r->state != EVENT_RETAINED && r->state != EVENT_OTHER) ||
-           (had < r->sequence && ((scan && had < r->predecessor) ||
-                                  event_epoch(had) < event_epoch(r->sequence)));
+    return !share->back &&
+           (r->after_corrupt ||
+            (r->state != EVENT_RETAINED && r->state != EVENT_OTHER) ||
+            (had < r->sequence &&
+             ((scan && had < r->predecessor) ||
+              event_epoch(had) < event_epoch(r->sequence))));
 }
 
 void replay_share_take(struct shard *shard, const struct log_page *read)
@@ -85,10 +91,13 @@ void replay_share_take(struct shard *shard, const struct log_page *read)
         read->corrupt || (read->next_break.to.sequence != 0 &&
                           read->covered_place >= read->next_break.place);
 
-    share->cut = read->failed || read->missed.count > 0 || page->gapped ||
-                 replay_gap_trimmed(shard, page) ||
-                 !vector_covers(&share->at, &page->at) ||
-                 read->covered_place < smaller(share->from, page->until_place);
+    share->cut =
+        read->failed ||
+        (!share->back &&
+         (read->missed.count > 0 || page->gapped ||
+          replay_gap_trimmed(shard, page) ||
+          !vector_covers(&share->at, &page->at) ||
+          read->covered_place < smaller(share->from, page->until_place)));
     share->end = share->from - 1;
     share->records = read->records;
     share->events = alloc_zero((read->count + 1) * sizeof(share->events[0]));
@@ -128,12 +137,14 @@ static size_t next_match(struct replay_share *share,
 {
     const struct subscription *s = replay->subscription;
     const uint32_t *bits = share->bits;
+    uint64_t place = replay->position.place;
     uint32_t wanted = ~s->links[0].excludes;
 
     for (size_t count = share->count; i < count; i++) {
         const struct log_page_record *r = &share->records[i];
 
-        if ((bits[i] & wanted) == 0 || r->place < replay->position.place) {
+        if ((bits[i] & wanted) == 0 ||
+            (share->back ? r->place > place : r->place < place)) {
             continue;
         }
         share->cost += FILTER_COST;
@@ -147,6 +158,27 @@ static size_t next_match(struct replay_share *share,
         }
     }
     return i;
+}
+
+/* The member's own page finds its last match, or the start of the log. */
+void replay_share_search(struct replay_share *share, struct replay *replay)
+{
+    struct replay_position *p = &replay->position;
+    size_t i = next_match(share, replay, 0);
+
+    share->cost += FILTER_COST + share->count / 4;
+    while (i < share->count && p->back.last > 1 &&
+           share->records[i].place > 1) {
+        p->back.first_place = share->records[i].place;
+        p->back.last--;
+        i = next_match(share, replay, i + 1);
+    }
+    replay->alone = i < share->count || share->end <= 1 || share->cut;
+    if (!share->cut) {
+        p->place = i < share->count
+                       ? share->records[i].place
+                       : smaller(p->place, larger(share->end, 2) - 1);
+    }
 }
 
 /* Hidden events only move the cursor, so the last of each run from one origin

@@ -9,8 +9,11 @@
  *
  * Each page begins at the member that is furthest behind, so the group collects
  * its members on its way to the present. It admits no more after its first
- * page, because they could hold it back for ever. A member leaves it with its
- * first event, and joins the next group when its socket has taken that.
+ * page, because they could hold it back for ever. A member stays for as long as
+ * its socket takes each page at once.
+ *
+ * The backward searches of `last` share their reads in the same way. They only
+ * count matches there, and each reads its final page by itself.
  *
  * Only retained events are the same for all readers. So the page ends before
  * anything that could be a gap, and the members near that place read *alone*
@@ -28,8 +31,9 @@ struct replay_share {
     struct subscription *unlimited; /* for which the page is read */
     uint64_t from;                  /* the first place of the page */
     uint64_t end;                   /* the last place that all can share */
-    bool cut;                       /* a possible gap follows `end` */
-    bool present;                   /* nothing follows `end` */
+    bool back;    /* it is a search: the page runs down from `from` to `end` */
+    bool cut;     /* a possible gap follows `end` */
+    bool present; /* nothing follows `end` */
     struct vector at;     /* the page leaves out the events that this covers */
     struct vector passed; /* covers those and the page's records */
 
@@ -57,6 +61,9 @@ void replay_share_free(struct replay_share *share);
 /* Find the part of `read` that all members can share. `read` must last as long
  * as the share. */
 void replay_share_take(struct shard *shard, const struct log_page *read);
+
+/* Move a searching member back over the page. */
+void replay_share_search(struct replay_share *share, struct replay *replay);
 
 /* Set `own` to what the member would have read by itself. False: that has no
  * event for it, and does not reach the present, so `own` is not set. */
