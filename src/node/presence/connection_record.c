@@ -7,6 +7,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/replay/replay.h"
+#include "src/node/replay/replay_queue.h"
 
 #include <stdlib.h>
 
@@ -101,7 +102,7 @@ void connection_record_view_subscription(const struct subscription *s,
         ret->replaying = true;
         ret->replaying_ms = shard->now.mono_ms - s->replay->began_ms;
         ret->position = larger(s->replay->position.place, 1) - 1;
-        ret->behind = replay_distance(s->replay);
+        ret->behind = replay_queue_distance(s->replay);
     } else if (client_subscribes(s->client)) {
         ret->position = larger(s->after_place, place);
     }

@@ -21,13 +21,6 @@ const struct vector *replay_at(const struct subscription *subscription)
     return subscription->replay != NULL ? subscription->replay->at : NULL;
 }
 
-uint64_t replay_distance(const struct replay *replay)
-{
-    uint64_t place = replay->subscription->client->shard->fanout->place;
-
-    return place - smaller(larger(replay->position.place, 1) - 1, place);
-}
-
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
     const struct subscription *s = replay->subscription;

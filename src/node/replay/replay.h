@@ -67,12 +67,6 @@ static inline bool replay_is_searching(const struct replay *replay)
     return replay != NULL && replay->position.mode == REPLAY_MODE_LAST;
 }
 
-/* A shared read (replay_share.h) passes so many places in about 0.1 s. */
-#define REPLAY_NEAR_PLACES 65536
-
-/* How many places it is behind its shard. */
-uint64_t replay_distance(const struct replay *replay);
-
 /* The position of a subscription's replay, or NULL if it is live. */
 const struct vector *replay_at(const struct subscription *subscription);
 

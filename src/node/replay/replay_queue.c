@@ -19,6 +19,9 @@
 #define RETRY_LATEST_MS 50
 #define AHEAD_WAIT_MS 5000
 
+/* A shared read passes so many places in about 0.1 s. */
+#define NEAR_PLACES 65536
+
 /* Filtered replays that are so far behind begin together at such intervals,
  * while more than so many readers of their topic are not live. */
 #define GATHER_PLACES 256
@@ -117,6 +120,13 @@ void replay_queue_done(struct replay_queue *queue)
     buffer_done(&queue->key);
 }
 
+uint64_t replay_queue_distance(const struct replay *replay)
+{
+    uint64_t place = replay->subscription->client->shard->fanout->place;
+
+    return place - smaller(larger(replay->position.place, 1) - 1, place);
+}
+
 void replay_queue_room(const struct replay *replay,
                        uint64_t *ret_bytes,
                        uint64_t *ret_count)
@@ -148,7 +158,7 @@ static bool shares(const struct replay *replay)
     if (replay_is_searching(replay)) {
         return only && !s->restricted && replay->position.back.filtered > 0;
     }
-    return (only || replay_distance(replay) < REPLAY_NEAR_PLACES) &&
+    return (only || replay_queue_distance(replay) < NEAR_PLACES) &&
            !(s->scope != NULL &&
              scope_check_pending(s->scope, replay->at, 0)) &&
            !replay_queue_is_ahead(replay);
@@ -161,7 +171,7 @@ static struct bytes shared_key_of(struct replay_queue *queue,
                                   const struct replay *replay)
 {
     const struct subscription *s = replay->subscription;
-    uint64_t far = replay_distance(replay) / REPLAY_NEAR_PLACES;
+    uint64_t far = replay_queue_distance(replay) / NEAR_PLACES;
 
     buffer_clear(&queue->key);
     buffer_u64(&queue->key, UINT64_MAX - replay->position.mode);
@@ -420,7 +430,7 @@ void replay_queue_begin(struct replay *replay)
     uint64_t now_ms = replay->subscription->client->shard->now.mono_ms;
 
     if (topic->count - topic->live_count > GATHER_CROWD && shares(replay) &&
-        replay_distance(replay) > GATHER_PLACES) {
+        replay_queue_distance(replay) > GATHER_PLACES) {
         replay_queue_rest(replay, now_ms - now_ms % GATHER_MS + GATHER_MS);
     } else {
         replay_queue_add(replay);

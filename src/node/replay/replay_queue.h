@@ -80,6 +80,9 @@ void replay_queue_add(struct replay *replay);
  * It counts only if a recheck is the only reason. */
 void replay_queue_allow(struct replay *replay, uint64_t place);
 
+/* How many places it is behind its shard. */
+uint64_t replay_queue_distance(const struct replay *replay);
+
 /* Whether either vector of its cursor covers events that its shard lacks. */
 bool replay_queue_is_ahead(const struct replay *replay);
 
