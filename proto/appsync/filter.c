@@ -171,22 +171,26 @@ static void add_members(struct filter_event *e,
                         uint64_t seed)
 {
     uint32_t first = (uint32_t)e->count;
-    struct json_pair m;
+    struct json_token token;
 
-    while (type == JSON_ARRAY_BEGIN &&
-           (m.value = json_next(j)).type != JSON_ARRAY_END &&
-           m.value.type != JSON_INVALID) {
-        add_members(e, j, m.value.type, outer, seed);
-    }
-    while (type == JSON_OBJECT_BEGIN && json_next_member(j, &m) &&
-           m.value.type != JSON_INVALID) {
-        uint64_t name = hash_path(m.name, outer, seed);
+    /* Not json_next_member(): with fewer callers, it is inlined for publishes.
+     */
+    while ((type == JSON_ARRAY_BEGIN || type == JSON_OBJECT_BEGIN) &&
+           (token = json_next(j)).type != JSON_ARRAY_END &&
+           token.type != JSON_OBJECT_END && token.type != JSON_INVALID) {
+        uint64_t name = outer;
 
-        add_member(e, name, m.value, first);
+        if (type == JSON_OBJECT_BEGIN) {
+            name = hash_path(token, outer, seed);
+            if ((token = json_next(j)).type == JSON_INVALID) {
+                return;
+            }
+            add_member(e, name, token, first);
+        }
         if (e->deep) {
-            add_members(e, j, m.value.type, name, seed);
+            add_members(e, j, token.type, name, seed);
         } else {
-            (void)json_skip(j, m.value);
+            (void)json_skip(j, token);
         }
     }
 }

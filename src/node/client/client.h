@@ -68,12 +68,12 @@ enum __attribute__((packed)) client_count {
 
 /* How the connection carries its messages. Unlike its state, this still holds
  * while it closes. Each value has its own bit, which is cheaper to test for
- * every delivery. */
+ * every delivery. The lower two bits are the cheapest. */
 enum __attribute__((packed)) client_transport {
     CLIENT_PLAIN = 0,     /* a request, and then its response */
-    CLIENT_WEBSOCKET = 1, /* until the client is freed */
+    CLIENT_DUPLEX = 1,    /* a request during its response: protocol_duplex */
     CLIENT_CHUNKED = 2,   /* an event stream, until its last HTTP chunk */
-    CLIENT_DUPLEX = 4,    /* a request during its response: protocol_duplex */
+    CLIENT_WEBSOCKET = 4, /* until the client is freed */
 };
 
 /* Whether the client has said which API it means (api_choice.h). */
