@@ -199,12 +199,11 @@ static void parse_event(struct filter_event *e, uint64_t seed, bool deep)
 {
     struct json j;
 
-    filter_event_done(e);
-    *e = (struct filter_event){.content = e->content,
-                               .slots =
-                                   alloc_zero(SLOTS_MIN * sizeof(e->slots[0])),
-                               .mask = SLOTS_MIN - 1,
-                               .deep = deep};
+    free(e->slots);
+    e->slots = alloc_zero(SLOTS_MIN * sizeof(e->slots[0]));
+    e->mask = SLOTS_MIN - 1;
+    e->used = e->count = 0;
+    e->deep = deep;
     if (json_value_open(&j, e->content, JSON_OBJECT_BEGIN)) {
         add_members(e, &j, JSON_OBJECT_BEGIN, 0, seed);
     }
