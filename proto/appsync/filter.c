@@ -173,8 +173,8 @@ static void add_members(struct filter_event *e,
     uint32_t first = (uint32_t)e->count;
     struct json_token token;
 
-    /* Not json_next_member(): with fewer callers, it is inlined for publishes.
-     */
+    /* One more caller of json_next_member() would keep the compiler from
+     * inlining it where publishes are parsed. */
     while ((type == JSON_ARRAY_BEGIN || type == JSON_OBJECT_BEGIN) &&
            (token = json_next(j)).type != JSON_ARRAY_END &&
            token.type != JSON_OBJECT_END && token.type != JSON_INVALID) {

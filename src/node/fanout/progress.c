@@ -8,7 +8,7 @@
 #include "src/node/delivery/format.h"
 #include "src/node/replay/replay_cursor.h"
 
-/* A filtered reader's cursor lags by at most this part of a window. */
+/* A filtered reader gets so many cursors for each retention window. */
 #define WINDOW_PARTS 2
 
 /* These bound the cost for a crowd with a very small window, whose cursors then

@@ -19,8 +19,8 @@
 struct erasure_table;
 struct subscription;
 
-/* A page of history ends after so many filtered_bytes. An
- * event counts as its content and LOG_PAGE_FILTERED_OVERHEAD. */
+/* A page of history ends after so many filtered_bytes. An event counts as its
+ * content and LOG_PAGE_FILTERED_OVERHEAD. */
 #define LOG_PAGE_FILTERED_BYTES_MAX ((size_t)16 << 20)
 #define LOG_PAGE_FILTERED_OVERHEAD 256
 

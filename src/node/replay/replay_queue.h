@@ -7,8 +7,8 @@
  * in turn. Those beyond a user's share wait apart, and together get one turn in
  * each round.
  *
- * A client has at most one replay in a group, and only while it has no output.
- * So the node never holds more than one page for a slow socket. */
+ * A client has at most one replay in a group, and gets a page only while it has
+ * no output. So the node never holds more than one page for a slow socket. */
 #ifndef NODE_REPLAY_REPLAY_QUEUE_H
 #define NODE_REPLAY_REPLAY_QUEUE_H
 
@@ -30,14 +30,14 @@ struct replay_group {
     unsigned again_count; /* in a row, its page was read again */
     uint32_t user;        /* of its first member */
     bool shared;
-    bool searches;
-    struct map *map; /* that has `node`; may be NULL */
+    bool searches;   /* it is shared, and its members read backwards */
+    struct map *map; /* the map that holds `node`, or NULL */
     uint8_t key[];
 };
 
 struct replay_queue {
-    struct map groups;   /* that admit members; a shared one, until it begins */
-    struct map searches; /* the shared searches that have begun */
+    struct map groups;      /* the groups that still admit members */
+    struct map searches;    /* the shared searches that have begun */
     struct list groups_due; /* the next to read first */
     struct list groups_apart;
     struct replay_group *extra; /* the one of those that is due, or NULL */
