@@ -1,7 +1,7 @@
 dnl What weir needs from the machine it is built on, each with a sentence that
 dnl names the Debian package when it is missing.
 AC_PREREQ([2.69])
-AC_INIT([weir], [0.20.0])
+AC_INIT([weir], [0.21.0])
 AC_CONFIG_SRCDIR([base/rc.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
