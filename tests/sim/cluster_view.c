@@ -166,15 +166,18 @@ static bool follows_evicted(const struct check_view *v,
 
 /* A subscriber that asked for what is kept, or the last of it, has no right to
  * an earlier event that its own node has expired or damaged, or had replaced
- * before the subscriber began. */
+ * before the subscriber began. The same holds for one that the node had skipped
+ * by then, but only until the subscriber's first event. */
 static bool is_past(const struct check_view *v,
                     size_t index,
                     const struct check_event *e)
 {
     size_t replaced_at = e->replaced_at[v->node];
+    bool skipped = (e->skipped >> v->node & 1) != 0 &&
+                   e->sequence <= vector_get(&v->had_then, e->origin);
 
     return v->begin == VIEW_PAST && index < v->event_then &&
-           ((replaced_at > 0 && replaced_at <= v->event_then) ||
+           ((replaced_at > 0 && replaced_at <= v->event_then) || skipped ||
             is_damaged(v, e) || may_have_expired(v, e));
 }
 
@@ -375,8 +378,10 @@ void view_on(struct check_view *v, size_t node, struct bytes cursor)
             v->check, "subscriber %zu does not go on where it was", v->index);
     }
     v->resumed = at;
+    v->had_then.count = 0;
     if (!v->begun) {
         v->begun = true;
+        v->had_then = v->check->world->nodes[node].disk.have;
         v->start = at;
         v->at = at;
         v->event_then = v->check->event_count;
@@ -517,6 +522,7 @@ void view_data(struct check_view *v,
     order_seen(v, &c->events[index]);
     v->seen[index] = SEEN;
     advance(v, &at, &c->events[index]);
+    v->had_then.count = 0;
     c->seen++;
 }
 

@@ -34,6 +34,7 @@ struct check_view {
     uint64_t asked_lost;     /* its reports of a lost resume of `pattern` */
     size_t event_then;       /* so many events were known when it began */
     uint64_t fact_then;
+    struct vector had_then; /* by its node; empty after an event or a move */
     struct vector start;
     struct vector at;
     struct vector resumed; /* `at` when it came to this node */

@@ -27,6 +27,7 @@
  * cursors. */
 enum {
     ON_QUORUM = 0,                 /* two copies */
+    ON_QUORUM_NESTED = 1,          /* the same, one level deeper */
     ON_DISK = 2,                   /* one */
     ON_SHORT = 5,                  /* three */
     ON_LIVE = 6,                   /* one, and no history */

@@ -253,6 +253,35 @@ SCENARIO(a_skip_hides_no_earlier_event_of_its_origin, .nodes = 3)
     EXPECT(scenario_got(reader, earlier));
 }
 
+/* Node 2 skips an event of /quorum/b/c, and a reader then asks it for all that
+ * it retains of /quorum/b. The skip is a gap only after one of those events. */
+SCENARIO(a_skip_is_no_gap_before_the_first_retained_event, .nodes = 3)
+{
+    static const struct sim_begin all = {.view = VIEW_PAST,
+                                         .member = "\"replay\":{\"all\":true}"};
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = &sim->clients.clients[1];
+    bool has_earlier = sim->seed % 2 == 0;
+    const struct check_event *e;
+    const struct check_event *missing;
+
+    sim->world.nodes[2].disk.window_max = UINT16_MAX;
+    e = scenario_commit(sim, c, has_earlier ? ON_QUORUM_NESTED : ON_QUORUM);
+    AWAIT(scenario_holds(sim, 2, e));
+    unlink_node_2(sim);
+    missing = scenario_commit(sim, c, ON_QUORUM_NESTED);
+    scenario_trim(sim, c, ON_QUORUM, 0, missing);
+    scenario_trim(sim, c, ON_QUORUM, 1, missing);
+    scenario_fault(sim, "mend", 2);
+    e = scenario_commit(sim, c, ON_QUORUM_NESTED);
+    AWAIT(scenario_holds(sim, 2, e));
+    view_new(reader->subscriptions[0].view, "/quorum/b/*", VIEW_PAST);
+    reader->subscriptions[0].begin = &all;
+    (void)scenario_client(sim, 1, 2);
+    AWAIT(scenario_got(reader, e));
+    EXPECT(scenario_got_gap(reader, missing) == has_earlier);
+}
+
 /* Node 1 restarts with three pending events, of which one is damaged. A reader
  * begins there before they have their copies. */
 static void damage_pending_event(struct sim *sim, size_t index)
