@@ -92,7 +92,10 @@ static void store(void *context, struct batch *batch)
         &n->all->topic[partition_of(n->all, batch->origin)];
     uint64_t from = event_number(batch->skip_from);
 
-    if (batch->skip_to > 0 ? from + 1 >= p->first && p->failovers == 0
+    /* A new log enters the cluster's epoch with a skip over no record. */
+    bool passes = from > 0 || event_number(batch->skip_to) > 0;
+
+    if (batch->skip_to > 0 ? passes && from + 1 >= p->first && p->failovers == 0
                            : !batch_chained(batch)) {
         check_wrong(n->all->clients->check,
                     "node %zu skips what the engine has, or breaks a chain",

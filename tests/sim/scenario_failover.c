@@ -121,6 +121,23 @@ SCENARIO(a_cursor_of_a_lost_record_gets_a_gap_at_a_new_node,
     EXPECT(readers_have_gaps(sim, 1));
 }
 
+/* Damage can begin an epoch too, so the engine need not have failed over. */
+SCENARIO(a_new_log_adopts_an_epoch_and_skips_no_record,
+         .nodes = 1,
+         .with = WITH_FAILOVER)
+{
+    const struct world_node *n = &sim->world.nodes[0];
+    uint64_t origin = sim->source.origins[0];
+
+    registry_put_u64(n->registry,
+                     world_moment(&sim->world, 0).wall_ms,
+                     REGISTRY_KEY("source-loss/", origin),
+                     1);
+    AWAIT(event_epoch(vector_get(&n->walked, origin)) == 1);
+    write_records(sim, RECORDS);
+    AWAIT(readers_have_all(sim));
+}
+
 static uint64_t last_at(const struct sim *sim, size_t node)
 {
     return vector_get(&sim->world.nodes[node].walked, sim->source.origins[0]);
