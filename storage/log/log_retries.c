@@ -82,11 +82,13 @@ static bool write_slot(struct log *log, size_t at, struct retry_slot slot)
     return pwrite(log->keys.retries_fd, &slot, sizeof(slot), offset) >= 0;
 }
 
+/* Until the log has accepted a time, it has the last one that it saved. */
 static uint64_t wall_ms(struct log *log)
 {
     HOLD(&log->known_lock);
 
-    return log->taken.now.wall_ms - log->taken.held_ms;
+    return log->taken.runs ? log->taken.now.wall_ms - log->taken.held_ms
+                           : log->taken.clock_ms;
 }
 
 static void note_lost(struct log *log, int error)

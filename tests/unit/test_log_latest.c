@@ -691,6 +691,24 @@ TAP_CASE(the_key_of_a_superseded_value_outlives_its_record_for_ten_minutes)
     end_model(m);
 }
 
+/* A starting node can trim before its peers have confirmed its clock. */
+TAP_CASE(a_key_also_outlives_a_record_that_leaves_before_the_clock_runs)
+{
+    struct model *m = new_model(11);
+
+    set_minute(m, 0);
+    put(m, "/v/a", "1", "early");
+    put(m, "/v/a", "2", "");
+    reopen(m);
+    trim_and_sweep(m);
+    tap_equal(fixture_stat(m->log).event_count, 1);
+    set_minute(m, 9);
+    tap_equal(find(m, "/v/a", "early"), 1);
+    set_minute(m, 11);
+    tap_equal(find(m, "/v/a", "early"), 0);
+    end_model(m);
+}
+
 TAP_CASE(a_full_bucket_of_keys_gives_up_its_oldest_and_counts_it)
 {
     enum { SLOTS = 32, BUCKETS = LOG_RETRIES_BYTES / SLOTS / 32 };
