@@ -303,7 +303,8 @@ class Nats(Server):
     installation = "apt-get install nats-server"
     promise = ("acknowledges an event in a JetStream file stream without a "
                "sync. Subscribers use plain subscriptions over WebSockets, "
-               "without credentials or resume. TCP replaces HTTP.")
+               "without credentials or resume. Publishers use the NATS "
+               "protocol instead of HTTP.")
     cluster_promise = ("Three nodes hold three replicas, and publishers "
                        "connect to the leader.")
 
