@@ -17,6 +17,7 @@
 #define EVENT_MS 20 /* between two events */
 
 /* As in replay_queue.c. */
+#define NEAR_PLACES 65536
 #define GATHER_CROWD 64
 #define GATHER_PLACES 256
 #define GATHER_MS 250
@@ -718,6 +719,153 @@ TAP_CASE(a_long_search_takes_turns_with_the_other_replays_of_its_client)
     lines = shard_peer_lines(p);
     tap_check(strstr(lines, "\"type\":\"data\",\"id\":\"t\"") != NULL);
     tap_check(strstr(lines, "\"id\":\"s\"") == NULL);
+    shard_world_free(w);
+}
+
+static size_t count_of(const char *lines, const char *part)
+{
+    size_t count = 0;
+
+    for (; (lines = strstr(lines, part)) != NULL; lines++) {
+        count++;
+    }
+    return count;
+}
+
+/* Each client searches `each` times at once, and nothing matches. */
+static uint64_t pages_of_clients(size_t clients,
+                                 size_t each,
+                                 size_t page_events)
+{
+    enum { EVENTS = 4000, TURNS_MAX = 2000 };
+    struct shard_world *w = world_of(EVENTS);
+    struct shard_peer *peers[GATHER_CROWD];
+    uint64_t pages;
+
+    shard_world_page_events(w, page_events);
+    for (size_t i = 0; i < clients; i++) {
+        peers[i] = shard_world_websocket(w);
+        for (size_t k = 0; k < each; k++) {
+            char id[24];
+            char members[96];
+
+            (void)snprintf(id, sizeof(id), "s%zu", k);
+            (void)snprintf(members,
+                           sizeof(members),
+                           "\"replay\":{\"last\":2},\"filter\":{\"k\":[%zu]}",
+                           EVENTS + 1 + i * each + k);
+            replay_subscribe_as(peers[i], id, "/default/a", members);
+        }
+    }
+    shard_world_settle(w);
+    w->pages_per_turn = 20;
+    for (int turn = 0; turn < TURNS_MAX && shard_world_turn(w); turn++) {
+    }
+    for (size_t i = 0; i < clients; i++) {
+        tap_equal(count_of(shard_peer_lines(peers[i]), "subscribe_success"),
+                  each);
+    }
+    pages = w->metrics.replay_pages;
+    shard_world_free(w);
+    return pages;
+}
+
+TAP_CASE(searches_share_their_pages_also_if_a_client_has_several)
+{
+    enum { PAGE_EVENTS = 50, SEARCHES = 24 };
+    uint64_t one = pages_of_clients(1, 1, PAGE_EVENTS);
+
+    for (size_t clients = 1; clients <= SEARCHES / 2; clients *= 12) {
+        uint64_t all =
+            pages_of_clients(clients, SEARCHES / clients, PAGE_EVENTS);
+
+        printf("# %d pages for one, %d for all\n", (int)one, (int)all);
+        tap_check(one >= 20 && all <= 3 * one + 4 * SEARCHES);
+    }
+}
+
+/* One turn serves about 4,000 members of a page with so many events. */
+TAP_CASE(a_crowd_that_is_too_large_for_one_turn_ends_its_searches)
+{
+    (void)pages_of_clients(GATHER_CROWD, 100, 2000);
+}
+
+/* The others come from far behind, and leave before they have caught up. */
+TAP_CASE(readers_that_keep_reconnecting_do_not_hold_a_near_one_back)
+{
+    enum { EVENTS = 4000, PAGE_EVENTS = 50, PAGES = 20, STAY_TURNS = 6 };
+    struct shard_world *w = world_of(EVENTS);
+    const struct event *last = w->log[EVENTS - PAGES * PAGE_EVENTS];
+    struct vector at = {0};
+    struct shard_peer *near;
+    bool found = false;
+    TEXT(members);
+
+    for (size_t i = 0; w->log[i] != last; i++) {
+        (void)vector_raise(&at, w->log[i]->origin, w->log[i]->sequence);
+    }
+    buffer_printf(&members, "\"filter\":{\"k\":[%d]},", EVENTS);
+    buffer_text(&members, "\"replay\":{\"after\":\"");
+    cursor_print(&at, &members);
+    buffer_text(&members, "\"}");
+    buffer_u8(&members, 0);
+    shard_world_page_events(w, PAGE_EVENTS);
+    near = replay_subscriber(w, "/default/a", (const char *)members.data);
+    (void)shard_world_turn(w);
+    (void)shard_peer_lines(near);
+    for (int round = 0; round < PAGES && !found; round++) {
+        struct shard_peer *far = seeker(w, "/default/a", EVENTS);
+
+        w->pages_per_turn = 1;
+        for (int turn = 0; turn < STAY_TURNS; turn++) {
+            (void)shard_world_turn(w);
+        }
+        w->pages_per_turn = 0;
+        shard_peer_end(far, true);
+        found = has_found(near, EVENTS);
+    }
+    tap_check(found);
+    shard_world_free(w);
+}
+
+/* Two clients each have two filtered replays that are far behind. */
+TAP_CASE(far_replays_share_their_pages_and_delay_no_other_of_their_client)
+{
+    enum { EVENTS = NEAR_PLACES + 4000, PAGE_EVENTS = 200, CLIENTS = 2 };
+    struct shard_world *w = world_of(EVENTS);
+    struct shard_peer *peers[CLIENTS];
+    char text[96];
+
+    shard_world_page_events(w, PAGE_EVENTS);
+    for (size_t i = 0; i < 2 * CLIENTS; i++) {
+        peers[i / 2] = i % 2 == 0 ? shard_world_websocket(w) : peers[i / 2];
+        (void)snprintf(text,
+                       sizeof(text),
+                       REPLAY_ALL ",\"filter\":{\"k\":[%zu,%zu]}",
+                       3000 + i * 2 * PAGE_EVENTS % 1000,
+                       EVENTS - i);
+        replay_subscribe_as(
+            peers[i / 2], i % 2 ? "t" : "s", "/default/a", text);
+    }
+    shard_world_settle(w);
+    replay_subscribe_as(peers[0], "u", "/default/a", "\"replay\":{\"last\":1}");
+    w->pages_per_turn = 1;
+    for (int turn = 0; turn < 6; turn++) {
+        (void)shard_world_turn(w);
+    }
+    tap_equal(count_of(shard_peer_lines(peers[0]), "\"type\":\"data\""), 1);
+
+    /* The first matches lie in the part where the replays are still far. */
+    while (w->metrics.replay_pages < 2 * 4000 / PAGE_EVENTS) {
+        tap_check(shard_world_turn(w));
+    }
+    for (size_t i = 0; i < CLIENTS; i++) {
+        tap_equal(count_of(shard_peer_lines(peers[i]), "\"type\":\"data\""), 2);
+    }
+    replay_go_on(w);
+    for (size_t i = 0; i < CLIENTS; i++) {
+        tap_equal(count_of(shard_peer_lines(peers[i]), "\"type\":\"data\""), 2);
+    }
     shard_world_free(w);
 }
 

@@ -32,7 +32,7 @@ enum replay_awaits {
 
 struct replay {
     enum replay_awaits awaits;
-    struct list node;      /* TURN and PAGE: in its client's list */
+    struct list node;      /* TURN, PAGE: its client's list, or detached */
     struct list wait_node; /* PAGE: in its group; WALK: in the shard's list */
     struct heap_node rest; /* REST */
     struct subscription *subscription;

@@ -359,28 +359,33 @@ static void give_share(struct shard *shard,
     }
 }
 
-/* What one member gets does not concern the others, which are other clients. */
+/* Members that do not fit into this turn come first in the next one. A member's
+ * page can end the others of its client, which then leave the list. */
 static void give_shared(struct shard *shard,
                         struct moment now,
                         const struct log_page *read)
 {
     struct replay_page *page = &shard->replays->page;
+    struct list *members = &page->group->members;
+    struct list *node;
+    struct list due;
 
     replay_share_take(shard, read);
-    list_each_safe(node, &page->group->members)
-    {
+    list_init(&due);
+    list_splice_back(&due, members);
+    while (page->share->cost < REPLAY_GIVE_BYTES_MAX &&
+           (node = list_pop_front(&due)) != NULL) {
         struct replay *replay = list_entry(node, struct replay, wait_node);
 
+        list_push_back(members, node);
         if (page->share->back) {
             replay_share_search(page->share, replay);
         } else {
             give_share(shard, now, replay);
         }
         replay_queue_stay(replay, page->group);
-        if (page->share->cost >= REPLAY_GIVE_BYTES_MAX) {
-            break;
-        }
     }
+    list_splice_back(members->next, &due);
     replay_share_free(page->share);
     page->share = NULL;
 }

@@ -166,7 +166,12 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
                                   .event_bytes = overhead};
     ret->filters = subscription_filter(ret->subscription) != NULL;
     ret->cursors = ret->subscription->format->cursors;
-    if (group->shared && group->members.next != group->members.prev) {
+
+    /* The last member keeps the group. In a new one, it could wait again and
+     * again for newcomers that leave before they reach it. */
+    group->crowded |=
+        group->shared && group->members.next != group->members.prev;
+    if (group->crowded) {
         page->share = replay_share_new(representative, ret);
     } else if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);

@@ -143,25 +143,29 @@ void replay_queue_room(const struct replay *replay,
 }
 
 /* Whether it can take the pages of a shared group. For a cursor that is ahead,
- * the read would hide other duplicates. A member does not yield to its client's
- * other replays, so it must have none or be near the present. Most searches end
- * with their first page. */
+ * the read would hide other duplicates. Most searches end with their first
+ * page. */
 static bool shares(const struct replay *replay)
 {
     const struct subscription *s = replay->subscription;
-    bool only = replay->node.next == replay->node.prev;
 
     if (subscription_filter(s) == NULL || !s->format->live || replay->alone ||
         replay->ahead || replay->allowed_place != 0) {
         return false;
     }
     if (replay_is_searching(replay)) {
-        return only && !s->restricted && replay->position.back.filtered > 0;
+        return !s->restricted && replay->position.back.filtered > 0;
     }
-    return (only || replay_queue_distance(replay) < NEAR_PLACES) &&
-           !(s->scope != NULL &&
+    return !(s->scope != NULL &&
              scope_check_pending(s->scope, replay->at, 0)) &&
            !replay_queue_is_ahead(replay);
+}
+
+/* Whether a shared group could keep it for seconds. */
+static bool is_long(const struct replay *replay)
+{
+    return replay_is_searching(replay) ||
+           replay_queue_distance(replay) >= NEAR_PLACES;
 }
 
 /* Members wait for the one that is furthest behind, so their distances from the
@@ -221,37 +225,55 @@ static struct replay_group *new_group(struct replay_queue *queue,
 {
     struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
 
-    group->again_count = 0;
-    group->map = &queue->groups;
+    *group = (struct replay_group){.map = &queue->groups, .user = user};
     memcpy(group->key, key.data, key.len);
     list_init(&group->members);
-    group->user = user;
     share_add(&queue->shares, user, 1);
     enqueue(queue, group);
     map_insert(&queue->groups, &group->node, bytes_of(group->key, key.len));
     return group;
 }
 
-static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
+/* A client's first replay takes its turn, unless it can be detached. Any other
+ * joins a group only if it can be detached. Returns whether it was. */
+static INLINE_NEVER bool join(struct replay_queue *queue,
+                              struct replay *replay,
+                              bool first)
 {
     bool shared = shares(replay);
-    struct bytes key =
-        shared ? shared_key_of(queue, replay) : key_of(queue, replay);
-    struct map_node *node = map_find(&queue->groups, key);
-    struct replay_group *group =
-        node != NULL
-            ? map_entry(node, struct replay_group, node)
-            : new_group(queue, key, replay->subscription->client->user);
+    bool detaches = shared && is_long(replay);
+    struct replay_group *group;
+    struct map_node *node;
+    struct bytes key;
 
+    if (!first && !detaches) {
+        return false;
+    }
+    key = shared ? shared_key_of(queue, replay) : key_of(queue, replay);
+    node = map_find(&queue->groups, key);
+    detaches = detaches && (node != NULL || map_find(&queue->searches, key));
+    if (!first && !detaches) {
+        return false;
+    }
+    group = node != NULL
+                ? map_entry(node, struct replay_group, node)
+                : new_group(queue, key, replay->subscription->client->user);
     group->shared = shared;
     group->searches = shared && replay_is_searching(replay);
     list_push_back(&group->members, &replay->wait_node);
     replay->awaits = REPLAY_AWAITS_PAGE;
+    if (detaches) {
+        list_remove(&replay->node);
+    }
+    return detaches;
 }
 
 void replay_queue_leave_group(struct replay *replay)
 {
     list_remove(&replay->wait_node);
+    if (list_empty(&replay->node)) {
+        list_push_back(&replay->subscription->client->replays, &replay->node);
+    }
     replay->awaits = REPLAY_AWAITS_TURN;
 }
 
@@ -267,13 +289,24 @@ void replay_queue_stay(struct replay *replay, struct replay_group *group)
 {
     struct client *c = replay->subscription->client;
 
-    if (c->replays.next != &replay->node || !shares(replay) ||
+    if (replay->awaits != REPLAY_AWAITS_PAGE &&
+        replay->awaits != REPLAY_AWAITS_TURN) {
+        return;
+    }
+    if ((!is_long(replay) && c->replays.next != &replay->node) ||
+        !shares(replay) ||
         !bytes_equal(shared_key_of(&c->shard->replays->queue, replay),
                      group->node.key)) {
         replay_queue_regroup(replay);
-    } else if (replay->awaits == REPLAY_AWAITS_TURN) {
-        list_push_back(group->members.next, &replay->wait_node);
+        return;
+    }
+    if (replay->awaits == REPLAY_AWAITS_TURN) {
+        list_push_back(&group->members, &replay->wait_node);
         replay->awaits = REPLAY_AWAITS_PAGE;
+    }
+    if (is_long(replay) && !list_empty(&replay->node)) {
+        list_remove(&replay->node);
+        replay_queue_offer(c);
     }
 }
 
@@ -293,7 +326,7 @@ void replay_queue_check(const struct replay *r)
     bool page = r->awaits == REPLAY_AWAITS_PAGE;
 
     check(r->awaits != REPLAY_AWAITS_NOTHING);
-    check(list_empty(&r->node) != (page || r->awaits == REPLAY_AWAITS_TURN));
+    check(page || list_empty(&r->node) != (r->awaits == REPLAY_AWAITS_TURN));
     check(list_empty(&r->wait_node) !=
           (page || r->awaits == REPLAY_AWAITS_WALK));
     check((r->rest.slot != HEAP_NO_SLOT) == (r->awaits == REPLAY_AWAITS_REST));
@@ -303,14 +336,18 @@ void replay_queue_check(const struct replay *r)
 
 void replay_queue_offer(struct client *client)
 {
-    struct replay *replay;
-
     if (list_empty(&client->replays) || !client_takes_page(client)) {
         return;
     }
-    replay = list_entry(client->replays.next, struct replay, node);
-    if (replay->awaits == REPLAY_AWAITS_TURN) {
-        join(&client->shard->replays->queue, replay);
+    list_each_safe(node, &client->replays)
+    {
+        struct replay *replay = list_entry(node, struct replay, node);
+        bool first = node == client->replays.next;
+
+        if (replay->awaits == REPLAY_AWAITS_TURN &&
+            !join(&client->shard->replays->queue, replay, first) && !first) {
+            return;
+        }
     }
 }
 

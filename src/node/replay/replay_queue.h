@@ -7,8 +7,13 @@
  * in turn. Those beyond a user's share wait apart, and together get one turn in
  * each round.
  *
- * A client has at most one replay in a group, and gets a page only while it has
- * no output. So the node never holds more than one page for a slow socket. */
+ * A client's replays take turns, so only its first one is in a group. The
+ * exception is a search or a far replay that shares a group with others. It
+ * stays there for many pages, so it is *detached* from its client's list, and
+ * the client's other replays continue beside it.
+ *
+ * A client gets a page only while it has no output. So the node never holds
+ * more than one page for a slow socket. */
 #ifndef NODE_REPLAY_REPLAY_QUEUE_H
 #define NODE_REPLAY_REPLAY_QUEUE_H
 
@@ -30,6 +35,7 @@ struct replay_group {
     unsigned again_count; /* in a row, its page was read again */
     uint32_t user;        /* of its first member */
     bool shared;
+    bool crowded;    /* it is shared, and has had a page for several members */
     bool searches;   /* it is shared, and its members read backwards */
     struct map *map; /* the map that holds `node`, or NULL */
     uint8_t key[];

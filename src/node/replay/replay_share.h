@@ -10,7 +10,7 @@
  * Each page begins at the member that is furthest behind, so the group collects
  * its members on its way to the present. It admits no more after its first
  * page, because they could hold it back for ever. A member stays for as long as
- * its socket takes each page at once.
+ * its socket takes each page at once, even if it is the last one.
  *
  * The backward searches of `last` share their reads in the same way. They only
  * count matches there, and each reads its final page by itself.
