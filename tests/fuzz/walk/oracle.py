@@ -18,7 +18,7 @@ ERRORS = {400, 401, 403, 404, 405, 406, 408, 411, 412, 413, 414, 415, 417, 421,
 MESSAGES = {"connection_ack", "ka", "connection_error", "subscribe_success",
             "subscribe_error", "unsubscribe_success", "unsubscribe_error",
             "publish_success", "publish_error", "data", "gap", "error",
-            "broadcast_error"}
+            "broadcast_error", "progress"}
 
 # The namespaces with keep = latest. Their cursors need not rise: they have a
 # second vector during a snapshot, and a reset takes them back.
@@ -70,6 +70,7 @@ class Oracle:
         self.deflate = None
         self.close_seen = False
         self.ids = set()        # that a subscribe named
+        self.filtered = set()   # those that one named with a filter
         self.ending = {}        # id: unsubscribes without an answer
         self.left = set()       # ids whose last request was to end
         self.owed = []          # (kind, id) of messages without an answer
@@ -322,7 +323,9 @@ class Oracle:
             if "cursor" in message:
                 self.keep(message["cursor"])
                 self.places[name] = vector(message["cursor"])
-        elif kind in ("data", "gap"):
+        elif kind in ("data", "gap", "progress"):
+            true(self.loose or kind != "progress" or name in self.filtered,
+                 f"progress for {name}, which has no filter")
             self.delivered(kind, name, message)
         if self.heard:
             self.heard(message)
@@ -342,13 +345,15 @@ class Oracle:
             return
         now, last = vector(cursor), self.places.get(name, {})
         true(self.loose or reaches(now, last) and
-             (kind == "gap" or not last or not reaches(last, now)),
+             (kind != "data" or not last or not reaches(last, now)),
              f"{kind} for {name}: cursors do not rise, {last}, {now}")
         self.places[name] = now
         self.keep(cursor)
 
-    def subscribes(self, name):
+    def subscribes(self, name, filtered):
         self.ids.add(name)
+        if filtered:
+            self.filtered.add(name)
         self.left.discard(name)
 
     def unsubscribes(self, name):

@@ -347,7 +347,7 @@ class Pieces:
             message["channel"] = pattern or "/small/fuzz/a"
             message["presence"] = {"watch": False, "info": self.number}
         message.update(self.reader_options(message["channel"]))
-        oracle.subscribes(name)
+        oracle.subscribes(name, "filter" in message)
         oracle.owed.append(("subscribe", name))
         return json.dumps({**message, **self.authorization()})
 
