@@ -236,9 +236,7 @@ static struct replay_group *new_group(struct replay_queue *queue,
 
 /* A client's first replay takes its turn, unless it can be detached. Any other
  * joins a group only if it can be detached. Returns whether it was. */
-static INLINE_NEVER bool join(struct replay_queue *queue,
-                              struct replay *replay,
-                              bool first)
+static bool join(struct replay_queue *queue, struct replay *replay, bool first)
 {
     bool shared = shares(replay);
     bool detaches = shared && is_long(replay);
@@ -334,11 +332,8 @@ void replay_queue_check(const struct replay *r)
     check(r->awaits != REPLAY_AWAITS_PERMISSION || s->suspended);
 }
 
-void replay_queue_offer(struct client *client)
+static INLINE_NEVER void join_groups(struct client *client)
 {
-    if (list_empty(&client->replays) || !client_takes_page(client)) {
-        return;
-    }
     list_each_safe(node, &client->replays)
     {
         struct replay *replay = list_entry(node, struct replay, node);
@@ -348,6 +343,14 @@ void replay_queue_offer(struct client *client)
             !join(&client->shard->replays->queue, replay, first) && !first) {
             return;
         }
+    }
+}
+
+/* Every write ends here, so the test must be small enough to be inlined. */
+void replay_queue_offer(struct client *client)
+{
+    if (!list_empty(&client->replays) && client_takes_page(client)) {
+        join_groups(client);
     }
 }
 
