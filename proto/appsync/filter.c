@@ -391,8 +391,7 @@ struct filter *filter_new(struct bytes text,
     if (!json_valid(text) || !json_value_open(&j, text, JSON_OBJECT_BEGIN)) {
         (void)snprintf(message,
                        sizeof(ret_words->message),
-                       "The filter must be exactly one valid JSON object: no "
-                       "string or list, and URL-encoded only once");
+                       "The filter must be exactly one valid JSON object");
         return NULL;
     }
     f->seed = seed;

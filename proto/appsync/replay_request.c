@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/query.h"
+#include "proto/json/json_value.h"
 
 static const struct {
     const char *name;
@@ -131,10 +132,7 @@ void replay_request_take_interval(struct bytes number,
 
 bool replay_request_take_filter(struct bytes value, struct reader_options *ret)
 {
-    bool meant = bytes_contain_text(value, "{") ||
-                 bytes_contain_text(value, "%7B") ||
-                 bytes_contain_text(value, "%7b") ||
-                 bytes_contain_text(value, "[object ");
+    bool meant = json_value_type(value) == JSON_OBJECT_BEGIN;
 
     if (meant) {
         /* Two objects in a row are no JSON, so a second one is refused. */

@@ -66,10 +66,9 @@ void replay_request_take_interval(struct bytes number,
 
 /* Take the value of `filter`, and return whether it is meant for weir.
  *
- * Applications have used that name for their own purposes, so a value without a
- * JSON object is only reported as ignored. An object in any disguise is taken,
- * and then refused: in a string or a list, URL-encoded twice, or printed by
- * JavaScript as "[object Object]". */
+ * Applications have used that name for their own purposes, so only a value that
+ * begins with a brace is taken. Any other is reported as ignored, even an
+ * object in a string, because a refusal would end a program that works. */
 bool replay_request_take_filter(struct bytes value, struct reader_options *ret);
 
 /* As replay_request_take(), for live, until, batch and filter. */

@@ -59,11 +59,6 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (replay_request_take_option(name, value, &request->options, &problem)) {
         return PROBLEM_NONE; /* another value is the application's own */
     }
-    /* Rails, PHP and axios write an object of lists as filter[a][]=1. */
-    if (bytes_starts_with(name, bytes_text("filter[")) &&
-        bytes_contain_text(name, "][")) {
-        request->options.filter = name;
-    }
     if (bytes_equal_text(name, "channel")) {
         return add_channel(request, value);
     }
