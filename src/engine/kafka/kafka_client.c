@@ -555,9 +555,9 @@ rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
 {
     rd_kafka_event_t *event;
 
-    /* Newer versions of the library give no error event for this. */
-    if (atomic_exchange(&client->may_need_login, false) &&
-        client->last_error.text[0] == '\0') {
+    /* Newer versions of the library give no error event for this, so an earlier
+     * error would otherwise stay the last one. */
+    if (atomic_exchange(&client->may_need_login, false)) {
         (void)why_set(&client->last_error,
                       RC_IO,
                       "a broker closed a new connection, and might require "
