@@ -37,6 +37,7 @@ struct http_request {
     bool keep_alive;
     bool upgrade;
     bool queried;
+    bool has_head;         /* also after its body has failed */
     bool versioned;        /* a supported version was read */
     struct http_head head; /* last, for only its beginning is initialised */
 };
@@ -144,6 +145,7 @@ static void request_reset(struct http_request *r)
     r->target = 0;
     r->target_end = 0;
     r->last = 0;
+    r->has_head = false;
     r->versioned = false;
 }
 
@@ -212,6 +214,7 @@ static enum http_request_event body_begin(struct http_request *r)
 {
     bool chunked = (r->parser.flags & F_CHUNKED) != 0;
 
+    r->has_head = true;
     r->phase = chunked ? PHASE_CHUNKS : PHASE_LENGTH;
     if (!http_body_begin(&r->body,
                          chunked ? NULL : &r->parser.content_length) &&
@@ -386,7 +389,7 @@ const char *http_request_reason(const struct http_request *r)
 
 bool http_request_has_head(const struct http_request *r)
 {
-    return r->phase != PHASE_HEAD && r->phase != PHASE_FAILED;
+    return r->has_head;
 }
 
 enum http_request_method http_request_method(const struct http_request *r)

@@ -87,7 +87,9 @@ void http_request_next(struct http_request *r);
  * sender from an idle connection. */
 bool http_request_begun(const struct http_request *r);
 
-/* Whether a valid head has arrived, so that its fields may be read. */
+/* Whether a valid head has arrived, so that its fields may be read. That stays
+ * true if the body fails, because the earlier parts of a streamed body may
+ * still be in use. */
 bool http_request_has_head(const struct http_request *r);
 
 /* After FAILED: 400, 413 (body), 414 (target), 417 (Expect), 431 (head), 501

@@ -198,6 +198,29 @@ TAP_CASE(chunked_framing_is_refused_where_readers_could_differ)
     tap_equal(refusal(CHUNKED "FFFFFFFFFFFFFFFFF\r\n"), 400);
 }
 
+TAP_CASE(a_head_stays_readable_after_its_body_has_failed)
+{
+    struct http_request *r = http_request_new(&limits);
+    struct bytes head = bytes_text("POST /a?b HTTP/1.1\r\n" HOST
+                                   "Transfer-Encoding: chunked\r\n\r\n");
+    size_t n = 0;
+
+    tap_equal(http_request_receive(r, head, &n), HTTP_REQUEST_BODY);
+    tap_equal(http_request_receive(r, bytes_text("0\r\nA: b\n\r\n"), &n),
+              HTTP_REQUEST_FAILED);
+    tap_check(http_request_has_head(r));
+    tap_equal_text(http_request_path(r), "/a");
+    tap_equal_text(http_request_query(r), "b");
+    tap_equal(http_request_head(r)->field_count, 2);
+    http_request_free(r);
+
+    r = http_request_new(&limits);
+    tap_equal(http_request_receive(r, bytes_text(POST "A : b\r\n\r\n"), &n),
+              HTTP_REQUEST_FAILED);
+    tap_check(!http_request_has_head(r));
+    http_request_free(r);
+}
+
 TAP_CASE(two_requests_in_one_read_are_taken_one_by_one)
 {
     static const char first[] = POST "Content-Length: 3\r\n\r\nabc";
