@@ -31,7 +31,7 @@ from lib.document import TOP
 from lib.node import PROGRAM
 from lib.output import Output
 from lib.packages import npm_environment
-from lib.timeouts import SETTLE_S
+from lib.timeouts import HANG_S, SETTLE_S
 
 # For each kind of user: its flow, and how many clients it has.
 KINDS = {
@@ -226,11 +226,10 @@ class Users:
 
     @staticmethod
     def await_ready(programs):
-        """A program that never gets ready fails the case of its users."""
-        end = time.monotonic() + SETTLE_S
-        while time.monotonic() < end and not all(
-                it.report().get("ready") or it.problems() for it in programs):
-            time.sleep(0.2)
+        """A program with problems fails the case of its users later."""
+        tap.wait_until(lambda: all(it.report().get("ready") or it.problems()
+                                   for it in programs),
+                       "the programs are ready", HANG_S)
 
     def clients(self, kind):
         """The Progress of each client of this kind."""
