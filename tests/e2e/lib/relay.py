@@ -102,8 +102,12 @@ class Relay:
     # A subclass may replace these two.
 
     def connect(self, _link):
-        """Returns a socket to the target, and may block until it has one."""
-        return socket.create_connection((self.target.host, self.target.port))
+        """Returns a socket to the target, and may block until it has one. Its
+        receive buffer is fixed, so that a stall makes the reader fall behind.
+        The kernel may enlarge an ordinary one to many megabytes."""
+        server = socket.create_connection((self.target.host, self.target.port))
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 3 * CHUNK_BYTES)
+        return server
 
     def read_size(self, _direction):
         """Is called before each read, and may block."""
