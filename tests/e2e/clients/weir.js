@@ -13,6 +13,7 @@ const {RESPONSE_MS, until} = require('./tap');
 
 const top = process.env.top_builddir || path.join(__dirname, '../../..');
 const program = process.env.WEIR || path.join(top, 'weir');
+const SHARDS = `shards=${process.env.WEIR_TEST_SHARDS || 2}`;
 const all = new Set();
 
 class Weir {
@@ -62,6 +63,7 @@ class Weir {
                 certificate = "${this.file('server.pem')}"
                 key = "${this.file('server-key.pem')}"
             }
+            ${/\bshards *=/.test(this.config) ? '' : SHARDS}
             ${this.config}`);
         return file;
     }
@@ -72,6 +74,7 @@ class Weir {
         if (this.config === undefined) {
             await this.spawn(['--dev', this.dir, '--listen', this.address,
                 '--tls-listen', this.tlsAddress, ...this.replay,
+                ...this.options.includes('--config') ? [] : ['--set', SHARDS],
                 ...this.options]);
             return this;
         }

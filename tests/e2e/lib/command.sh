@@ -70,6 +70,10 @@ says() {
 # in $http and $https, its process in $server.
 command_serve() {
     : >ready # the line of a node before it would be read else
+    case " $* " in
+    *' --config '*) ;;
+    *' --dev '*) set -- --set "shards=${WEIR_TEST_SHARDS:-2}" "$@" ;;
+    esac
     "$weir" serve "$@" >ready 2>serve.err </dev/null &
     server=$!
     command_pids="$command_pids $server"

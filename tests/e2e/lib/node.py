@@ -4,6 +4,7 @@ same when it is started again, ended and removed with the test."""
 import json
 import os
 import pathlib
+import re
 import resource
 import shutil
 import signal
@@ -15,6 +16,7 @@ import time
 
 from lib import tap
 from lib.client import Client
+from lib.options import SHARDS
 from lib.output import Output
 from lib.ports import free_port
 from lib.timeouts import RESPONSE_S, SETTLE_S
@@ -57,6 +59,18 @@ def run(*arguments, status=0, env=None):
 def weir(*arguments, status=0, env=None):
     """Run a command of weir to its end; what it printed."""
     return run(*arguments, status=status, env=env)[0]
+
+
+def sets_shards(text):
+    return re.search(r"\bshards *=", str(text))
+
+
+def await_next_millisecond():
+    """Nodes date actions in milliseconds, so two actions in the same one have
+    no order. After a response, this gives the next action a later time."""
+    now_ms = time.time_ns() // 1_000_000
+    while time.time_ns() // 1_000_000 <= now_ms:
+        time.sleep(0.001)
 
 
 class Node(Client):
@@ -123,16 +137,17 @@ class Node(Client):
             maker.start()
             maker.stop()
             _nodes.remove(maker)
-        dev = self.path / "dev"
+        dev, settings = self.path / "dev", self.settings()
+        shards = "" if sets_shards(settings) else f"shards = {SHARDS}; "
         text = (f'data_dir = "{self.data}"\n'
                 f"listen = {self.listen}\n"
-                f'keys {{ issuer_files = ["{dev}/issuer.pub"] }}\n')
+                f'{shards}keys {{ issuer_files = ["{dev}/issuer.pub"] }}\n')
         if self.tls:
             text += ("tls { listen = 127.0.0.1:0\n"
                      f'certificate = "{dev}/server.pem"\n'
                      f'key = "{dev}/server-key.pem" }}\n')
         file = self.path / "weir.conf"
-        file.write_text(text + self.settings())
+        file.write_text(text + settings)
         return file
 
     # Life
@@ -145,9 +160,12 @@ class Node(Client):
 
     def spawn(self, preexec=None):
         admin = ["--admin-listen", f"{self.host}:0"] if self.admin else []
+        words = [*self.arguments(), *self.limits, *admin, *self.flags]
+        if ("--dev" in words and "--config" not in words and
+                not any(map(sets_shards, words))):
+            words += ["--set", f"shards={SHARDS}"]
         self.process = subprocess.Popen(
-            [*self.before, self.program, "serve", *self.arguments(),
-             *self.limits, *admin, *self.flags], text=True,
+            [*self.before, self.program, "serve", *words], text=True,
             bufsize=1, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             preexec_fn=preexec)
         self.errors = Output(self.process.stderr)

@@ -4,7 +4,8 @@
 WEIR_TEST_WITHOUT   a list of PARTS; the cases that need one are skipped
 WEIR_TEST_BRIEF     if not empty, soak tests run one small round
 WEIR_TEST_BROWSERS  the engines of browser cases; see browsers.py
-WEIR_TEST_SEED      replaces the fixed seed, to search for failures"""
+WEIR_TEST_SEED      replaces the fixed seed, to search for failures
+WEIR_TEST_SHARDS    the shards of a node whose test sets none, instead of 2"""
 import os
 import sys
 
@@ -13,6 +14,7 @@ from lib.tap import Skip
 PARTS = {"kafka", "kafka-cluster", "postgres", "browser", "languages"}
 WITHOUT = set(os.environ.get("WEIR_TEST_WITHOUT", "").split())
 SEED = int(os.environ.get("WEIR_TEST_SEED") or 1)
+SHARDS = int(os.environ.get("WEIR_TEST_SHARDS") or 2)
 
 if WITHOUT - PARTS:
     sys.exit(f"WEIR_TEST_WITHOUT takes these words: {' '.join(sorted(PARTS))}")

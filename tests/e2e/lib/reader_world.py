@@ -3,14 +3,13 @@
 same events as a log for lib.reader_model."""
 import datetime
 import json
-import time
 
 from lib import tap
 from lib.backend import Backend
 from lib.cluster import Cluster
 from lib.gate import GATED_TEXT, gate
 from lib.http import Http, encode, request
-from lib.node import raise_descriptors, weir
+from lib.node import await_next_millisecond, raise_descriptors, weir
 from lib.reader_model import ERASED, EXPIRED, RETAINED, Event
 from lib.reader_routes import NOT_BEFORE
 
@@ -88,7 +87,7 @@ class World:
     def begin_round(self, number):
         """Yields the events of each word, and adds them to the log."""
         self.cursors.append(self.node.page("/default/probe", "last=0")["next"])
-        time.sleep(0.003)  # an event's time is in milliseconds
+        await_next_millisecond()
         self.times.append(datetime.datetime.now(datetime.timezone.utc)
                           .isoformat(timespec="milliseconds"))
         for base, rounds in CHANNELS.items():
