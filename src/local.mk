@@ -240,6 +240,8 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings_json.h \
 	%D%/config/settings/settings_print.c \
 	%D%/config/settings/settings_print.h \
+	%D%/config/settings/settings_retired.c \
+	%D%/config/settings/settings_retired.h \
 	%D%/config/settings/settings_rows.h \
 	%D%/config/settings/settings_source.c \
 	%D%/config/settings/settings_source.h \

@@ -14,6 +14,7 @@
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
 #include "src/config/load/settings_load.h"
+#include "src/config/settings/settings_retired.h"
 #include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_table.h"
 #include "src/io/cluster/cluster_address.h"
@@ -381,6 +382,16 @@ static void doubt_replaced(const struct texts *names, doubt_teller *tell)
     }
 }
 
+static void doubt_retired(const struct texts *names, doubt_teller *tell)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        warn(tell,
+             names->items[i],
+             "this setting no longer exists, so delete it; %s",
+             settings_retired_find(bytes_text(names->items[i]))->warning);
+    }
+}
+
 /* IAM is left out, because most of its callers are backends. */
 static bool users_publish(const struct settings *s,
                           const struct settings_namespace *n)
@@ -520,6 +531,7 @@ void settings_doubts_tell(const struct settings *s,
     doubt_engines(s, tell);
     doubt_retention(s, tell);
     doubt_replaced(&s->replaced_by_dev, tell);
+    doubt_retired(&s->retired, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "

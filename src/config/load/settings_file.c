@@ -16,6 +16,7 @@
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_find.h"
+#include "src/config/settings/settings_retired.h"
 #include "src/config/settings/settings_table.h"
 #include "src/config/settings/settings_value.h"
 #include "src/io/os/file.h"
@@ -173,6 +174,19 @@ static bool settings_path_resolve(const char *config,
     return stays;
 }
 
+static int take_retired(struct load *l,
+                        const struct settings_retired *retired,
+                        struct bytes value,
+                        struct why *why)
+{
+    CLEANUP(buffer_done)
+    struct buffer texts = {.cap = CONFIG_VARIABLE_BYTES_MAX};
+    int rc = config_variable_replace(&value, 1, &texts, why);
+
+    texts_add(&l->settings->retired, bytes_text(retired->name));
+    return rc != 0 ? rc : settings_retired_check(retired, value, why);
+}
+
 static int take_setting(struct load *l,
                         struct config_text_item *item,
                         struct why *why)
@@ -182,12 +196,17 @@ static int take_setting(struct load *l,
     const struct settings_table *table = l->at.table;
     unsigned *lines = lines_of(l, table);
     char name[NAME_BYTES_MAX];
+    const struct settings_retired *retired;
     const struct settings_entry *entry;
     unsigned *line;
     int rc = full_name(l, item->name, name, why);
 
     if (rc != 0) {
         return rc;
+    }
+    retired = settings_retired_find(bytes_text(name));
+    if (retired != NULL && table == &settings_table_node && !item->is_list) {
+        return take_retired(l, retired, item->values[0], why);
     }
     entry = settings_find(table, name, why);
     if (entry == NULL) {
@@ -489,11 +508,19 @@ static unsigned line_of_bad_byte(struct bytes text)
 
 static int take_set(struct load *l, const char *text, struct why *why)
 {
+    const struct settings_retired *retired;
     const struct settings_entry *entry;
-    int rc =
-        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
+    struct bytes value = bytes_text(text);
+    struct bytes name;
+    int rc;
 
     l->line = LINE_OF_SET;
+    if (bytes_split(&value, '=', &name) &&
+        (retired = settings_retired_find(name)) != NULL) {
+        return take_retired(l, retired, value, why);
+    }
+    rc =
+        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
     if (rc == 0) {
         l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
     }

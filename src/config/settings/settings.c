@@ -35,6 +35,7 @@ void settings_done(struct settings *s)
     auth_rules_unref(s->api.rules);
     texts_done(&s->from_working_directory);
     texts_done(&s->replaced_by_dev);
+    texts_done(&s->retired);
     free(s->functions);
     free(s->sinks);
     free(s->namespaces);

@@ -60,6 +60,7 @@ struct settings {
     bool shared_only; /* the file is applied to a node that has the engines */
     struct texts from_working_directory; /* settings: see settings_file.c */
     struct texts replaced_by_dev;        /* settings of the file */
+    struct texts retired;                /* see settings_retired.h */
 };
 
 /* Everything as when nobody says; no namespace. */

@@ -110,11 +110,6 @@ static const struct settings_entry node_entries[] = {
          "Web origins that may use the node, such as https://app.example.org; "
          "* allows all.",
          API),
-    CHOICE("cors.other_origins", server.loop.shard.other_origins, "refuse",
-           "refuse serve",
-           "How to treat requests from other origins. With serve, the node "
-           "executes them and only the browser blocks the response; a "
-           "namespace's origins setting still refuses them."),
 
     LIST("keys.issuers", issuers, "", SETTINGS_LIST_MAX,
          "Public keys of trusted API key issuers, from 'weir key issuer'. In a "
@@ -129,10 +124,6 @@ static const struct settings_entry node_entries[] = {
           "The string is an API key of the default API that may publish and "
           "subscribe on all channels. Give every node the same ones.",
           AGAIN),
-    CHOICE("keys.on_expiry", server.loop.shard.on_expiry, "close", "close keep",
-           "Whether to close or keep connections and subscriptions when their "
-           "issued API key expires. New requests with that key are always "
-           "refused."),
 
     MODES("auth.connect", api.auth.connect_modes, "API_KEY",
           "Auth modes allowed for opening a WebSocket.", API,

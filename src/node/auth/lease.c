@@ -112,8 +112,7 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
                &lease->node,
                bytes_of(&lease->terms, sizeof(lease->terms)));
     heap_node_init(&lease->end);
-    if (grant->terms.end_ms != MOMENT_NEVER &&
-        !(t->outlives_keys && grant->terms.mode == AUTH_API_KEY)) {
+    if (grant->terms.end_ms != MOMENT_NEVER) {
         heap_insert(&t->ends, &lease->end, grant->terms.end_ms);
     }
     if (grant->question.len > 0) {

@@ -46,7 +46,6 @@ struct lease_table {
     struct heap doubts;     /* of those that are asked about again */
     struct lease_row *rows; /* one for each lease, in no order */
     size_t row_capacity;
-    bool outlives_keys; /* the expiry of an API key ends no lease */
 };
 
 void lease_table_init(struct lease_table *t, uint64_t seed);

@@ -186,11 +186,6 @@ bool arrival_refuses(const struct client *client,
                      const struct namespace_rules *rules,
                      bool standing)
 {
-    if (!standing &&
-        client->shard->options.other_origins == SHARD_ORIGINS_SERVE &&
-        (rules == NULL || !texts_given(&rules->origins))) {
-        return false;
-    }
     return arrival_origin(client, client->origin, rules) <
            (standing ? ARRIVAL_NAMED : ARRIVAL_ANY);
 }

@@ -234,18 +234,6 @@ struct shard_audit {
                   enum shard_audit_cause cause);
 };
 
-/* The values of cors.other_origins. */
-enum shard_other_origins {
-    SHARD_ORIGINS_REFUSE,
-    SHARD_ORIGINS_SERVE,
-};
-
-/* The values of keys.on_expiry. */
-enum shard_on_expiry {
-    SHARD_EXPIRY_CLOSE,
-    SHARD_EXPIRY_KEEP,
-};
-
 struct shard_options {
     uint32_t index;
     uint32_t other_shards; /* how many the node has besides this one */
@@ -300,9 +288,7 @@ struct shard_options {
     bool compression;    /* take permessage-deflate when it is offered */
     bool development;    /* `weir dev`; see console.h and user_pool.h */
     bool metric_aliases; /* /metrics includes metrics_aliases.h */
-    const char *shared_host; /* api_choice.h; NULL: none, "": every host */
-    enum shard_other_origins other_origins;
-    enum shard_on_expiry on_expiry;
+    const char *shared_host;      /* api_choice.h; NULL: none, "": every host */
     uint64_t history_wait_ms_max; /* 0: HISTORY_WAIT_MS_DEFAULT */
 };
 

@@ -81,7 +81,6 @@ struct shard *shard_new(const struct shard_options *options)
     refusals_init(&shard->refusals, options->seed);
     shard->refusals.per_minute = limits->address_failures_per_min;
     lease_table_init(&shard->leases, options->seed);
-    shard->leases.outlives_keys = options->on_expiry == SHARD_EXPIRY_KEEP;
     modes_init(&shard->modes,
                &shard->options,
                &shard->now,

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The table of retired settings. */
+#include "src/config/settings/settings_retired.h"
+
+#include "base/rc.h"
+
+static const struct settings_retired table[] = {
+    /* Without the setting, clients that work today would get 403. */
+    {.name = "cors.other_origins",
+     .warning = "the node refuses origins that are not allowed",
+     .unsafe = "serve",
+     .remedy = "list every origin, as in cors.allowed_origins = "
+               "[https://app.example.org]"},
+    {.name = "keys.on_expiry",
+     .warning = "connections end when their key expires"},
+};
+
+const struct settings_retired *settings_retired_find(struct bytes name)
+{
+    for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+        if (bytes_equal_text(name, table[i].name)) {
+            return &table[i];
+        }
+    }
+    return NULL;
+}
+
+int settings_retired_check(const struct settings_retired *retired,
+                           struct bytes value,
+                           struct why *why)
+{
+    if (retired->unsafe == NULL || !bytes_equal_text(value, retired->unsafe)) {
+        return 0;
+    }
+    return why_set(
+        why,
+        RC_MALFORMED,
+        "%s: '%s' is no longer supported; delete the setting, and %s",
+        retired->name,
+        retired->unsafe,
+        retired->remedy);
+}
