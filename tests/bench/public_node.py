@@ -25,6 +25,7 @@ def auth(*modes, more=""):
     return f"""auth {{ {everywhere("API_KEY", "OPENID_CONNECT", *modes)}
         {more}
         oidc app {{ issuer = app
+                   publish = ["*"]; subscribe = ["*"]
                    secret_files = ["{private_file(SECRET)}"] }} }}\n"""
 
 

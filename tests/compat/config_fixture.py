@@ -45,9 +45,11 @@ auth {{
     }}
     oidc "tenants" {{
         issuer = "{URL}/t/{{tenant}}"; tenants = [acme]; secrets = [{SECRET}]
+        publish = ["*"]; subscribe = ["*"]
     }}
     user_pool "pool" {{
         issuer = "{URL}/pool"; secrets = [{SECRET}]; client_id = "web|app"
+        publish = ["*"]; subscribe = ["*"]
     }}
 }}
 function "Shared" {{ url = "{URL}/shared"; headers = ["X-Mark: shared"] }}

@@ -75,7 +75,8 @@ def has_unknown_downtime(one: Node) -> bool:
 def by_user(root: Path) -> str:
     return f"""namespace "default" {{ resume = 1h; resume_by = user }}
         auth {{ {everywhere("API_KEY", "OPENID_CONNECT")}
-            oidc "p" {{ issuer = "{ISSUER}"; jwks = "{root}/jwks" }} }}\n"""
+            oidc "p" {{ issuer = "{ISSUER}"; jwks = "{root}/jwks"
+                client_id = ".*"; publish = ["*"]; subscribe = ["*"] }} }}\n"""
 
 
 def unreachable(pg: Postgres) -> str:

@@ -8,8 +8,10 @@
 
 #define AWS "https://cognito-idp.eu-west-1.amazonaws.com/"
 #define REAL "eu-west-1_Ab12Cd34E"
+#define CLIENT "client_id = \".*\"\n"
+#define CHANNELS "publish = [\"*\"]; subscribe = [\"*\"]\n"
 #define POOL(id, more) \
-    "user_pool \"" id "\" { issuer = \"" AWS id "\"\n" more "}"
+    "user_pool \"" id "\" { issuer = \"" AWS id "\"\n" CHANNELS more "}"
 
 static struct auth_world a;
 static unsigned fetches;
@@ -86,7 +88,7 @@ static bool says(const char *issuer, const char *words)
 
 TAP_CASE(a_real_pool_is_contacted_only_for_its_own_tokens)
 {
-    begin(true, POOL(REAL, ""));
+    begin(true, POOL(REAL, CLIENT));
     tap_check(says(USER_POOL_DEV_ISSUER, "true"));
     shard_world_wait(a.w, 60000);
     answer_fetches();
@@ -100,12 +102,13 @@ TAP_CASE(a_real_pool_is_contacted_only_for_its_own_tokens)
 TAP_CASE(no_node_fetches_the_keys_of_a_placeholder)
 {
     static const char *const pools[][2] = {
-        {POOL("PoolD3F588B8", ""), AWS "PoolD3F588B8"},
-        {POOL("my_pool", ""), AWS "my_pool"},
-        {POOL("_pool", ""), AWS "_pool"},
-        {POOL("eu-west-1", ""), AWS "eu-west-1"},
-        {POOL("eu-west-1_", ""), AWS "eu-west-1_"},
-        {POOL("P", ""), "https://issuer-cognito-idp.eu-west-1.amazonaws.com/P"},
+        {POOL("PoolD3F588B8", CLIENT), AWS "PoolD3F588B8"},
+        {POOL("my_pool", CLIENT), AWS "my_pool"},
+        {POOL("_pool", CLIENT), AWS "_pool"},
+        {POOL("eu-west-1", CLIENT), AWS "eu-west-1"},
+        {POOL("eu-west-1_", CLIENT), AWS "eu-west-1_"},
+        {POOL("P", CLIENT),
+         "https://issuer-cognito-idp.eu-west-1.amazonaws.com/P"},
     };
 
     for (size_t i = 0; i < 2 * (sizeof(pools) / sizeof(pools[0])); i++) {
@@ -127,18 +130,22 @@ TAP_CASE(only_a_development_token_is_valid_for_any_client)
 
 TAP_CASE(a_pool_with_its_own_keys_or_issuer_has_no_stand_in)
 {
-    begin(true, POOL("P", "jwks = http://keys\n"));
+    begin(true, POOL("P", CLIENT "jwks = http://keys\n"));
     tap_check(says(USER_POOL_DEV_ISSUER, "has no user pool"));
     tap_check(says(AWS "P", "true"));
     auth_world_done(&a);
-    begin(true, "user_pool \"main\" { issuer = \"" AWS REAL "\" }");
+    begin(true,
+          "user_pool \"main\" { issuer = \"" AWS REAL "\"\n" CLIENT CHANNELS
+          "}");
     tap_check(says(USER_POOL_DEV_ISSUER, "has no user pool"));
     auth_world_done(&a);
 }
 
 TAP_CASE(a_production_node_cannot_be_configured_with_the_development_issuer)
 {
-    begin(false, "user_pool \"p\" { issuer = \"" USER_POOL_DEV_ISSUER "\" }");
+    begin(false,
+          "user_pool \"p\" { issuer = \"" USER_POOL_DEV_ISSUER
+          "\"\n" CLIENT CHANNELS "}");
     tap_check(says(USER_POOL_DEV_ISSUER, "not a development node"));
     tap_equal(fetches, 0);
     auth_world_done(&a);

@@ -136,6 +136,7 @@ async function startCluster(provider) {
         {mode: 0o600});
     fs.writeFileSync(config, `auth { connect = ${modes}; subscribe = ${modes}
         oidc "shop" { issuer = shop; client_id = web
+            publish = ["*"]; subscribe = ["*"]
             jwks = "${provider.url}/keys" } }`);
     while (addresses.length < nodes.length) {
         addresses.push(`127.0.0.1:${await freePort()}`);

@@ -766,7 +766,8 @@ async function paced() {
     require('fs').writeFileSync(`${node.dir}/jwks`,
         JSON.stringify({keys: [await jose.exportJWK(pair.publicKey)]}));
     node.limits = [];
-    node.config = `auth { oidc "me" { issuer = me; jwks = "${node.dir}/jwks" }
+    node.config = `auth { oidc "me" { issuer = me; jwks = "${node.dir}/jwks"
+        client_id = ".*"; publish = ["*"]; subscribe = ["*"] }
         connect = [OPENID_CONNECT]; publish = [OPENID_CONNECT]
         subscribe = [OPENID_CONNECT] }`;
     await using(await node.start(), {apiKey}, async (weir) => {

@@ -34,7 +34,9 @@ class App(Backend):
             auth.everywhere("API_KEY", "AWS_LAMBDA") + f"lambda {{ {url} }} }}"
             if authorizer else auth.everywhere("API_KEY", "OPENID_CONNECT") +
             f"""oidc "o" {{ issuer = "{auth.ISSUER}"
-                            jwks = "{auth.jwks_file()}" }} }}""")
+                            jwks = "{auth.jwks_file()}"
+                            client_id = ".*"
+                            publish = ["*"]; subscribe = ["*"] }} }}""")
         self.node, self.tokens, self.denial = None, {}, {"error": "no member"}
 
     def start(self):

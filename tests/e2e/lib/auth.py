@@ -108,6 +108,11 @@ class Signed:
                         "host": "localhost", "without": "", **options}
 
     def profile(self, *lines):
+        """Unless `lines` give a permission, the key has all channels."""
+        if not any(line.startswith(f"weir_{name} ") for line in lines
+                   for name in ("publish", "subscribe", "history", "presence",
+                                "erase", "recheck", "admin", "monitor")):
+            lines += "weir_publish = *", "weir_subscribe = *"
         return "\n".join([f"[{self.text.lower()}]",
                           f"aws_access_key_id = {self.text}",
                           f"aws_secret_access_key = {self.secret}", *lines, ""])

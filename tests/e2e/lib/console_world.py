@@ -111,7 +111,8 @@ class World:
         return f"""shards = 2
             auth {{ {everywhere(*MODES[:2])}
                 oidc "shop" {{ issuer = shop
-                    secret_files = ["{private_file(TOKEN_SECRET)}"] }} }}
+                    secret_files = ["{private_file(TOKEN_SECRET)}"]
+                    publish = ["*"]; subscribe = ["*"] }} }}
             namespace "default" {{}}
             namespace "orders" {{}}
             namespace "prices" {{ keep = latest; update_interval = 2s }}

@@ -30,6 +30,7 @@ proxies.trusted = [10.77.0.0/16]
 auth {{ {modes}
     lambda {{ url = "{authorizer.url}"; token = "^t-" }}
     oidc "company" {{ issuer = company; jwks = "{provider.url}"
+        client_id = ".*"; publish = ["*"]; subscribe = ["*"]
                       jwks_refresh = 5s }} }}
 {engine}
 namespace "default" {{ }}

@@ -15,7 +15,8 @@ from lib.timeouts import SETTLE_S
 
 CONFIG = ONE_SHARD + f"""
     auth {{ {everywhere("API_KEY", "OPENID_CONNECT")}
-            oidc "main" {{ issuer = "{ISSUER}"; jwks = "{jwks_file()}" }} }}
+            oidc "main" {{ issuer = "{ISSUER}"; jwks = "{jwks_file()}"
+                client_id = ".*"; publish = ["*"]; subscribe = ["*"] }} }}
     namespace "default" {{}}
     namespace "room" {{ presence = true }}
     namespace "silent" {{ abandon_after = 1s }}
