@@ -51,6 +51,29 @@ void regex_free(struct regex *r)
     }
 }
 
+char *regex_escape_dots(const char *pattern)
+{
+    char *ret = alloc_zero(2 * strlen(pattern) + 1);
+    struct regex *names;
+    bool has_name;
+
+    /* Between \Q and \E, a backslash would be taken literally. */
+    check(regex_new("^(?!.*\\\\Q).*(:\\\\?/|\\w\\.[\\w-]+\\.\\w)",
+                    &names,
+                    NULL) == 0);
+    has_name = regex_matches(names, bytes_text(pattern));
+    regex_free(names);
+    for (char *out = ret; *pattern != '\0'; *out++ = *pattern++) {
+        if (pattern[0] == '\\' && pattern[1] != '\0') {
+            *out++ = *pattern++;
+        } else if (has_name && pattern[0] == '.' && pattern[1] != '\0' &&
+                   strchr("*+?{.\\)|$/:-", pattern[1]) == NULL) {
+            *out++ = '\\';
+        }
+    }
+    return ret;
+}
+
 bool regex_matches(const struct regex *r, struct bytes text)
 {
     pcre2_match_data *match;

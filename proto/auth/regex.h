@@ -14,6 +14,11 @@ struct regex;
 int regex_new(const char *pattern, struct regex **ret, struct why *why);
 void regex_free(struct regex *r); /* accepts NULL */
 
+/* A copy of `pattern`, for free(). If it contains a URL or a name such as
+ * com.example.app, the dots between the parts of names are escaped, so that
+ * they do not match a look-alike. A dot with a quantifier keeps its meaning. */
+[[nodiscard]] char *regex_escape_dots(const char *pattern);
+
 /* NULL matches everything. Texts are strangers': one that takes too many steps
  * does not match. */
 bool regex_matches(const struct regex *r, struct bytes text);

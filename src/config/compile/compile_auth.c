@@ -3,6 +3,7 @@
  * is_in_source() leaves that row out while it is unset. */
 #include "src/config/compile/compile_auth.h"
 
+#include "base/cleanup.h"
 #include "base/hash.h"
 #include "proto/auth/jwks.h"
 #include "proto/auth/jwt_secret.h"
@@ -42,7 +43,8 @@ static bool is_in_source(const struct settings_entry *e, const void *field)
         return *(const bool *)field;
     }
     return strncmp(e->name, "jwks", strlen("jwks")) != 0 &&
-           strncmp(e->name, "secret", strlen("secret")) != 0;
+           strncmp(e->name, "secret", strlen("secret")) != 0 &&
+           strcmp(e->name, "common_ids") != 0;
 }
 
 static uint64_t source_of(const struct settings_table *table,
@@ -104,6 +106,23 @@ static int make_regex(const char *name,
     int rc = pattern != NULL ? regex_new(pattern, ret, why) : 0;
 
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
+}
+
+/* Files configure only the default API, so the others keep AWS's rules. A file
+ * needs a way to accept every token, even one that names no client. */
+static int make_client(struct auth_provider *p,
+                       const char *api,
+                       struct why *why)
+{
+    AUTO_FREE char *exact = NULL;
+
+    if (p->client_id == NULL || api[0] != '\0') {
+        return make_regex("client_id", p->client_id, &p->client_regex, why);
+    }
+    exact = regex_escape_dots(p->client_id);
+    return strcmp(exact, ".*") == 0
+               ? 0
+               : make_regex("client_id", exact, &p->client_regex, why);
 }
 
 static int make_roles(struct auth_provider *p, struct why *why)
@@ -169,7 +188,7 @@ int compile_auth_provider(struct auth_provider *p,
                           struct why *why)
 {
     const struct settings_table *table = settings_auth_table(p->mode);
-    int rc = make_regex("client_id", p->client_id, &p->client_regex, why);
+    int rc = make_client(p, api, why);
 
     p->source = mix_text(source_of(table, p), api);
     rc = rc == 0 ? make_keys(p, why) : rc;
