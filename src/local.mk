@@ -206,6 +206,8 @@ libprogram_a_SOURCES = \
 	%D%/config/load/access_keys.h \
 	%D%/config/load/config_variable.c \
 	%D%/config/load/config_variable.h \
+	%D%/config/load/load_access.c \
+	%D%/config/load/load_access.h \
 	%D%/config/load/load_aws.c \
 	%D%/config/load/load_aws.h \
 	%D%/config/load/load_catalog.c \

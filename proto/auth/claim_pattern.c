@@ -336,3 +336,128 @@ bool claim_pattern_explain(struct bytes pattern,
     buffer_append(out, buffer_view(&reason));
     return true;
 }
+
+/* In a shape, this stands for any digit of a mapped claim. */
+#define HEX '#'
+
+/* The texts that a segment can have. Without a placeholder of unknown length,
+ * `text` is all of it, and both `front` and `back` are its length. */
+struct claim_shape {
+    struct buffer text;
+    size_t front; /* bytes before that placeholder */
+    size_t back;  /* and after it */
+    bool open;    /* it has one */
+    bool of_tenant;
+};
+
+static void shape_done(struct claim_shape *s)
+{
+    buffer_done(&s->text);
+}
+
+/* `tenant` is the value of ${tenant}, or NULL for any. */
+static struct claim_shape shape_of(struct bytes segment, const char *tenant)
+{
+    struct claim_shape s = {.text.cap = segment.len + CHANNEL_NAME_BYTES_MAX};
+    char mapped[CLAIM_SEGMENT_LEN];
+    struct claim_place place;
+
+    if (take_place(&segment, &s.text, &place)) {
+        s.of_tenant = bytes_equal_text(place.name, "tenant");
+        memset(mapped, HEX, sizeof(mapped));
+        if (s.of_tenant && tenant != NULL) {
+            claim_segment(bytes_text(tenant), mapped);
+        }
+        if (place.mapped) {
+            buffer_append(&s.text, bytes_of(mapped, sizeof(mapped)));
+        } else if (s.of_tenant && tenant != NULL) {
+            buffer_text(&s.text, tenant);
+        } else {
+            s.open = true;
+        }
+        buffer_append(&s.text, segment);
+    }
+    s.front = s.text.len - (s.open ? segment.len : 0);
+    s.back = s.open ? segment.len : s.text.len;
+    return s;
+}
+
+static bool bytes_agree(uint8_t a, uint8_t b)
+{
+    return a == b || ((a == HEX || b == HEX) &&
+                      strchr("0123456789abcdef", a == HEX ? b : a) != NULL);
+}
+
+static bool shapes_agree(const struct claim_shape *a,
+                         const struct claim_shape *b)
+{
+    struct bytes x = buffer_view(&a->text);
+    struct bytes y = buffer_view(&b->text);
+    bool agree = (a->open || y.len + b->open <= x.len) &&
+                 (b->open || x.len + a->open <= y.len);
+
+    for (size_t i = 0; i < a->front && i < b->front; i++) {
+        agree &= bytes_agree(x.data[i], y.data[i]);
+    }
+    for (size_t i = 1; i <= a->back && i <= b->back; i++) {
+        agree &= bytes_agree(x.data[x.len - i], y.data[y.len - i]);
+    }
+    return agree;
+}
+
+/* The value of ${tenant} with this index, or NULL for any. */
+static const char *tenant_at(const struct texts *tenants, size_t index)
+{
+    return index < tenants->count && strcmp(tenants->items[index], "*") != 0
+               ? tenants->items[index]
+               : NULL;
+}
+
+static bool segments_overlap(struct bytes a,
+                             const struct texts *a_tenants,
+                             struct bytes b,
+                             const struct texts *b_tenants,
+                             bool tenants_differ)
+{
+    for (size_t i = 0, more_a = 1; more_a; i++) {
+        CLEANUP(shape_done)
+        struct claim_shape x = shape_of(a, tenant_at(a_tenants, i));
+
+        if (tenants_differ && x.of_tenant && bytes_equal(a, b)) {
+            return false;
+        }
+        for (size_t k = 0, more_b = 1; more_b; k++) {
+            CLEANUP(shape_done)
+            struct claim_shape y = shape_of(b, tenant_at(b_tenants, k));
+
+            if (shapes_agree(&x, &y)) {
+                return true;
+            }
+            more_b = y.of_tenant && k + 1 < b_tenants->count;
+        }
+        more_a = x.of_tenant && i + 1 < a_tenants->count;
+    }
+    return false;
+}
+
+bool claim_pattern_overlap(struct bytes a,
+                           const struct texts *a_tenants,
+                           struct bytes b,
+                           const struct texts *b_tenants,
+                           bool tenants_differ)
+{
+    a = bytes_from(a, a.data[0] == '/');
+    b = bytes_from(b, b.data[0] == '/');
+    while (a.len > 0 && b.len > 0) {
+        struct bytes x = take_segment(&a);
+        struct bytes y = take_segment(&b);
+
+        if (bytes_equal_text(x, "*") || bytes_equal_text(y, "*")) {
+            return true;
+        }
+        if (!segments_overlap(x, a_tenants, y, b_tenants, tenants_differ)) {
+            return false;
+        }
+    }
+    return a.len == b.len;
+}

@@ -7,6 +7,7 @@
 #define PROTO_AUTH_CLAIM_PATTERN_H
 
 #include "base/buffer.h"
+#include "base/texts.h"
 #include "proto/key/rights.h"
 
 /* Whether it is a pattern once it is filled. A segment has one place at most:
@@ -32,5 +33,14 @@ bool claim_pattern_explain(struct bytes pattern,
                            struct bytes claims,
                            const struct channel_name *channel,
                            struct buffer *out);
+
+/* Whether some claims can make two valid patterns name the same channel. Each
+ * list has the values of ${tenant} in its pattern; an empty one, or one with
+ * "*", allows any. With `tenants_differ`, the two values are not the same. */
+[[nodiscard]] bool claim_pattern_overlap(struct bytes a,
+                                         const struct texts *a_tenants,
+                                         struct bytes b,
+                                         const struct texts *b_tenants,
+                                         bool tenants_differ);
 
 #endif

@@ -13,6 +13,7 @@
 #include "src/cli/apply/mapping.h"
 #include "src/cli/apply/yaml_json.h"
 #include "src/cli/args/say.h"
+#include "src/config/load/load_access.h"
 #include "src/config/load/settings_file.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/template/assets.h"
@@ -270,6 +271,7 @@ static int read_settings(const char *path,
     if (rc == 0 && settings_load_shared(&s, &said, why) != 0) {
         rc = why_wrap(why, RC_MALFORMED, "%s", path);
     }
+    rc = rc != 0 ? rc : load_access_check(&s, why);
     export_template(&said, 0, true, &ret->template);
     return rc == 0 && ret->template.overflowed
                ? why_set(why, RC_TOO_LARGE, "%s: the result exceeds 4M", path)

@@ -114,8 +114,8 @@ static bool mentions(struct bytes name, const char *word)
 }
 
 /* Other tools keep their own names in this file, and those are skipped. But a
- * misspelled permission would leave the key with every permission. After a
- * session token, "expires" is a note by the tool that fetched the token. */
+ * misspelled permission or expiry must not go unnoticed. After a session token,
+ * "expires" is a note by the tool that fetched the token. */
 static int check_unknown(const struct auth_account *a,
                          struct bytes name,
                          struct why *why)
@@ -155,6 +155,7 @@ static int refuse(const char *wrong, struct why *why)
 
 static int take_line(struct auth_accounts *all,
                      struct bytes line,
+                     unsigned number,
                      struct why *why)
 {
     struct bytes name;
@@ -167,6 +168,7 @@ static int take_line(struct auth_accounts *all,
 
         if (a != NULL) {
             a->profile = texts_string(bytes_of(line.data + 1, line.len - 2));
+            a->line = number;
         }
         return a != NULL ? 0 : refuse("too many profiles", why);
     }
@@ -198,7 +200,7 @@ int access_keys_parse(struct bytes text,
                                       profile);
         }
         if (wanted && line.len > 0 && line.data[0] != '#' &&
-            line.data[0] != ';' && take_line(ret, line, why) != 0) {
+            line.data[0] != ';' && take_line(ret, line, number, why) != 0) {
             return why_wrap(why, RC_MALFORMED, "line %u", number);
         }
     }

@@ -189,13 +189,6 @@ static void doubt_provider(const struct settings *s,
                            const struct auth_provider *p,
                            doubt_teller *tell)
 {
-    if (permissions_omitted(p)) {
-        warn(tell,
-             "auth",
-             "provider \"%s\" lists no permissions, so its tokens have all "
-             "but erase and recheck; set subscribe or publish",
-             p->name);
-    }
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         for (size_t i = 0; i <= p->role_count; i++) {
             const struct texts *list =

@@ -293,6 +293,10 @@ static int open_titled(struct load *l,
     } else {
         rc = settings_auth_add(
             l->settings->api.rules, table, item->title, target, why);
+        if (rc == 0) {
+            settings_auth_locate(
+                l->settings->api.rules, table, *target, l->name, item->line);
+        }
     }
     memset(lines_of(l, table), 0, sizeof(l->titled_lines));
     load_engines_note(&l->engine_lines, l->settings, table, "", item->line);

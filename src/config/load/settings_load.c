@@ -14,6 +14,7 @@
 #include "proto/proxy/ip.h"
 #include "src/config/compile/compile_auth.h"
 #include "src/config/load/access_keys.h"
+#include "src/config/load/load_access.h"
 #include "src/config/load/load_aws.h"
 #include "src/config/load/load_catalog.h"
 #include "src/config/settings/settings.h"
@@ -605,7 +606,8 @@ int settings_load(struct settings *s, struct catalog *ret, struct why *why)
     }
     rc = rc != 0 ? rc : load_cell(&s->server.cell, why);
     rc = rc != 0 ? rc : load_aws(&s->aws, why);
-    return rc != 0 ? rc : load_auth_node(s, why);
+    rc = rc != 0 ? rc : load_auth_node(s, why);
+    return rc != 0 ? rc : load_access_check(s, why);
 }
 
 static void add_file(const char *path, struct texts *files)

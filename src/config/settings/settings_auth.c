@@ -90,6 +90,20 @@ int settings_auth_add(struct auth_rules *r,
     return 0;
 }
 
+void settings_auth_locate(struct auth_rules *r,
+                          const struct settings_table *table,
+                          void *added,
+                          const char *file,
+                          unsigned line)
+{
+    r->file = file;
+    if (table == &settings_titled_certificate) {
+        ((struct auth_account *)added)->line = line;
+    } else {
+        ((struct auth_provider *)added)->line = line;
+    }
+}
+
 int settings_auth_add_role(struct auth_provider *p,
                            struct bytes title,
                            void **ret,

@@ -25,7 +25,15 @@ int settings_auth_add(struct auth_rules *r,
                       void **ret,
                       struct why *why);
 
-/* The same for a role of a provider. */
+/* Remember where a file has the section that settings_auth_add() has just
+ * returned as `added`. `file` is borrowed. */
+void settings_auth_locate(struct auth_rules *r,
+                          const struct settings_table *table,
+                          void *added,
+                          const char *file,
+                          unsigned line);
+
+/* Like settings_auth_add(), for a role of a provider. */
 int settings_auth_add_role(struct auth_provider *p,
                            struct bytes title,
                            void **ret,

@@ -38,8 +38,9 @@ static const struct settings_entry *find(const struct settings_table *table,
     if (entry != NULL && entry->instead != NULL) {
         (void)why_set(why,
                       RC_MALFORMED,
-                      "%s: allowed only in a configuration file; use %s",
+                      "%s: allowed only in a configuration file%s%s",
                       name,
+                      entry->instead[0] != '\0' ? "; use " : "",
                       entry->instead);
         return NULL;
     }

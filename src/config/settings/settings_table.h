@@ -73,7 +73,7 @@ struct settings_entry {
     enum settings_scope scope;
     enum settings_path path;
     /* What the catalog has in its place, where that has AWS's word for it, or
-     * what its file holds; NULL: itself. */
+     * what its file holds; "": nothing; NULL: itself. */
     const char *instead;
 };
 

@@ -288,6 +288,12 @@ static const struct settings_entry function_entries[] = {
 };
 #undef OWNER
 
+#define COMMON_IDS \
+    BOOL("common_ids", common_ids, "false", \
+         "Declare that an ID in a claim means the same in all tenants, and " \
+         "at all providers that set this, so that their patterns may name " \
+         "the same channels. Only a file needs and accepts it.", \
+         AGAIN, INSTEAD(""))
 #define PROVIDER_KEYS \
     PATH("jwks", jwks, "", \
          "File or URL of the provider's JWK Set. If not set, OpenID " \
@@ -320,8 +326,8 @@ static const struct settings_entry provider_entries[] = {
          "and presence. It counts only from the node's own origin, or from one "
          "that is listed by name.", AGAIN),
     TEXT("client_id", client_id, "",
-         "Regular expression that aud, azp or client_id must match.",
-         AGAIN),
+         "Regular expression that aud, azp or client_id must match. With "
+         "public keys, a file must set this or audience.", AGAIN),
     LIST("audience", audiences, "", SETTINGS_LIST_MAX,
          "Accepted audiences; aud must contain one of them.", AGAIN),
     LIST("groups", groups, "", SETTINGS_LIST_MAX,
@@ -339,10 +345,8 @@ static const struct settings_entry provider_entries[] = {
     DURATION("auth_ttl", auth_ttl_ms, "0", 0, 3650 * DAY,
              "Maximum time since auth_time; 0 relies on exp alone.", AGAIN),
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
-             "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all but erase and recheck; "
-             "otherwise it has only those that are set.",
-             AGAIN),
+             "Channels and patterns that the client may publish to. A file "
+             "must set at least one permission or role.", AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to. In all "
              "patterns, ${NAME} is replaced by a claim, and ${NAME|segment} by "
@@ -372,6 +376,7 @@ static const struct settings_entry provider_entries[] = {
     PATTERNS("within", within, "*",
              "Patterns that limit all permissions of all tokens from this "
              "provider.", AGAIN),
+    COMMON_IDS,
 };
 
 static const struct settings_entry iam_entries[] = {
@@ -390,6 +395,7 @@ static const struct settings_entry iam_entries[] = {
              "Clock skew allowed for nbf and iat.", AGAIN),
     PATTERNS("within", within, "*",
              "Patterns that limit the permissions of all roles.", AGAIN),
+    COMMON_IDS,
 };
 #undef OWNER
 
@@ -425,10 +431,8 @@ static const struct settings_entry role_entries[] = {
 #define OWNER struct auth_account
 static const struct settings_entry certificate_entries[] = {
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
-             "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all but erase and recheck; "
-             "otherwise it has only those that are set.",
-             AGAIN),
+             "Channels and patterns that the client may publish to. At least "
+             "one permission, admin or monitor must be set.", AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to.", AGAIN),
     PATTERNS("history", patterns[RIGHT_HISTORY], "",

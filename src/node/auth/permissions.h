@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The channel permissions (rights.h) that the settings give to an account or a
  * token. Settings that name no permission and no role allow everything but
- * erase and recheck, as at AWS. History and presence default to subscribe. */
+ * erase and recheck, as at AWS; a file cannot have such settings, except for an
+ * admin. History and presence default to subscribe. */
 #ifndef NODE_AUTH_PERMISSIONS_H
 #define NODE_AUTH_PERMISSIONS_H
 

@@ -85,6 +85,8 @@ struct auth_provider {
     struct texts apis; /* with AWS_IAM: see auth_rules_lists_api() */
     struct auth_role *roles;
     size_t role_count;
+    bool common_ids; /* only in a file, like `line` (load_access.h) */
+    unsigned line;
 
     /* Made of that. */
     struct regex *client_regex;
@@ -101,6 +103,7 @@ struct auth_account {
     bool monitor;
     struct texts apis; /* see auth_rules_opens() */
     char *profile;
+    unsigned line;       /* of its section or profile */
     struct bytes secret; /* in the rules' `credentials`, as the next */
     struct bytes session_token;
     uint64_t expires_ms; /* 0: never */
@@ -132,6 +135,7 @@ struct auth_options {
 
 struct auth_rules {
     atomic_uint refs;
+    const char *file; /* that has their sections, or NULL; borrowed */
     struct auth_options options;
     struct auth_provider *providers;
     size_t provider_count;
