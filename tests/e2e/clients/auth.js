@@ -44,9 +44,11 @@ async function start(node, provider, pool, origin) {
         auth {
             connect = ${modes}; publish = ${modes}; subscribe = ${modes}
             oidc "main" { issuer = "${provider.issuer}"; audience = [urn:weir]
+                common_ids = true
                 ${own('sub')} }
             user_pool "main" { issuer = "${pool.issuer}"
                 client_id = "${pool.config.userPoolClientId}"
+                common_ids = true
                 ${own('cognito:groups')} }
             lambda { url = "${authorizer}" }
             iam { credentials_file = "${node.dir}/keys" }
