@@ -214,6 +214,8 @@ libprogram_a_SOURCES = \
 	%D%/config/load/load_catalog.h \
 	%D%/config/load/load_engines.c \
 	%D%/config/load/load_engines.h \
+	%D%/config/load/load_secrets.c \
+	%D%/config/load/load_secrets.h \
 	%D%/config/load/settings_doubts.c \
 	%D%/config/load/settings_doubts.h \
 	%D%/config/load/settings_file.c \

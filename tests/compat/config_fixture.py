@@ -17,6 +17,9 @@ from lib.websocket import PROTOCOL, WebSocket, credentials
 PORT = 15248
 URL = f"http://127.0.0.1:{PORT}"
 SECRET = "0123456789abcdef" * 2
+# The files of the oldest fixtures signed requests with SECRET too, which a node
+# now refuses. As in an upgrade, that secret is replaced.
+HOOK_SECRET = SECRET[::-1]
 ACCESS_KEY = "AKIDFIXTURE"
 ADDED_SINKS = ("added", "loosest")
 
@@ -26,6 +29,7 @@ PLAIN_CODE = """export function onPublish(ctx) {
 FILES = {
     "plain.js": PLAIN_CODE,
     "secret": SECRET,
+    "hook": HOOK_SECRET,
     "credentials": Signed(ACCESS_KEY).profile("weir_apis = *"),
 }
 CONFIG = f"""
@@ -59,12 +63,12 @@ namespace "coded" {{
 }}
 namespace "hooked" {{
     events_max = 2; age_max = 1h; durability = disk; presence = true
-    on_publish {{ url = "{URL}/hook"; secret_files = [secret]; timeout = 20s }}
+    on_publish {{ url = "{URL}/hook"; secret_files = [hook]; timeout = 20s }}
 }}
 namespace "changed" {{ wildcard = deny }}
 sink "from-file" {{
     channels = ["/hooked/*"]; url = "{URL}/from-file"; format = cloudevents
-    headers = ["X-Mark: file"]; secret_files = [secret]; batch_wait = 0
+    headers = ["X-Mark: file"]; secret_files = [hook]; batch_wait = 0
 }}
 """
 
@@ -96,6 +100,23 @@ def prepare(node):
         (node.path / name).chmod(0o600)
     node.config = CONFIG
     return control.administered(node)
+
+
+def replace_hook_secret(recorded):
+    """Applies that replacement to a manifest. Returns whether it was needed."""
+    if isinstance(recorded, list):
+        return any([replace_hook_secret(item) for item in recorded])
+    if not isinstance(recorded, dict):
+        return False
+    if recorded.get("name") == "hooked":
+        recorded.pop("lastModified", None)
+    found = [replace_hook_secret(item) for item in recorded.values()]
+    for prefix, path in ("on_publish.", "hook"), ("", "from-file"):
+        if (recorded.get(f"{prefix}url") == f"{URL}/{path}" and
+                recorded.get(f"{prefix}secrets") == [SECRET]):
+            recorded[f"{prefix}secrets"] = [HOOK_SECRET]
+            found.append(True)
+    return any(found)
 
 
 def jwt(issuer, issued_s, **claims):

@@ -14,7 +14,7 @@ from lib.backend import until
 from lib.cluster import Member
 from lib.engine_postgres import Postgres
 from lib.engine_program import Record
-from lib.node import Node
+from lib.node import Node, weir
 from lib.ports import closed_port
 
 DEFAULT = 'namespace "default" {}\n'
@@ -96,7 +96,13 @@ def node(root: Path, name: str, config: str) -> Node:
 def member(root: Path, name: str, index: int, config: str,
            copies: int = 1) -> Member:
     """One of up to three. With one copy, it takes publishes alone."""
-    one = Member(root / "secret", config=f"copies = {copies}",
+    secret = root / "secret"
+    if str(secret) in config:  # a cell cannot share its cluster's secret
+        secret = root / "cluster-secret"
+        if not secret.exists():
+            secret.touch(0o600)
+            secret.write_text(weir("key", "secret"))
+    one = Member(secret, config=f"copies = {copies}",
                  namespaces=config, path=root / f"{name}{index}")
     one.fixed[2] = [fixture.own(port) for port in MEMBER_PORTS][index]
     return share_keys(one)

@@ -12,6 +12,7 @@
 #include "proto/appsync/url.h"
 #include "src/config/load/config_variable.h"
 #include "src/config/load/load_engines.h"
+#include "src/config/load/load_secrets.h"
 #include "src/config/settings/config_text.h"
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_engine.h"
@@ -41,6 +42,7 @@ struct load_place {
     void *target;                 /* what the table's settings fill */
     char section[NAME_BYTES_MAX]; /* "limits." while inside limits */
     unsigned override_line;       /* of the enclosing `override`; 0: none */
+    struct bytes title;           /* of the section that `table` describes */
 };
 
 struct load {
@@ -187,6 +189,14 @@ static int take_retired(struct load *l,
     return rc != 0 ? rc : settings_retired_check(retired, value, why);
 }
 
+static void note_place(struct load *l, const char *name)
+{
+    char place[WHY_BYTES_MAX];
+
+    (void)snprintf(place, sizeof(place), "%.400s:%u", l->name, l->line);
+    load_secrets_note(l->settings, l->at.table, l->at.title, name, place);
+}
+
 static int take_setting(struct load *l,
                         struct config_text_item *item,
                         struct why *why)
@@ -218,6 +228,7 @@ static int take_setting(struct load *l,
             why, RC_EXISTS, "%s: already set on line %u", name, *line);
     }
     *line = item->line;
+    note_place(l, name);
     load_engines_note(&l->engine_lines, l->settings, table, name, item->line);
     if (table == &settings_titled_engine && l->settings->shared_only) {
         return 0;
@@ -301,6 +312,7 @@ static int open_titled(struct load *l,
     memset(lines_of(l, table), 0, sizeof(l->titled_lines));
     load_engines_note(&l->engine_lines, l->settings, table, "", item->line);
     l->at.table = table;
+    l->at.title = item->title;
     l->at.section[0] = '\0';
     return rc;
 }
@@ -527,6 +539,11 @@ static int take_set(struct load *l, const char *text, struct why *why)
         settings_find_set(&settings_table_node, l->settings, text, &entry, why);
     if (rc == 0) {
         l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
+        load_secrets_note(l->settings,
+                          &settings_table_node,
+                          bytes_text(""),
+                          entry->name,
+                          "--set");
     }
     return rc;
 }

@@ -17,6 +17,7 @@
 #include "src/config/load/load_access.h"
 #include "src/config/load/load_aws.h"
 #include "src/config/load/load_catalog.h"
+#include "src/config/load/load_secrets.h"
 #include "src/config/settings/settings.h"
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_rows.h"
@@ -547,6 +548,7 @@ int settings_load_shared(struct settings *s,
     int rc = load_resources(s, why);
 
     rc = rc != 0 ? rc : load_catalog(s, ret, why);
+    rc = rc != 0 || !s->shared_only ? rc : load_secrets_check(s, why);
     return rc != 0 ? rc : load_catalog_check(ret, &node, why);
 }
 
@@ -607,7 +609,8 @@ int settings_load(struct settings *s, struct catalog *ret, struct why *why)
     rc = rc != 0 ? rc : load_cell(&s->server.cell, why);
     rc = rc != 0 ? rc : load_aws(&s->aws, why);
     rc = rc != 0 ? rc : load_auth_node(s, why);
-    return rc != 0 ? rc : load_access_check(s, why);
+    rc = rc != 0 ? rc : load_access_check(s, why);
+    return rc != 0 ? rc : load_secrets_check(s, why);
 }
 
 static void add_file(const char *path, struct texts *files)

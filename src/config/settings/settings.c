@@ -36,6 +36,7 @@ void settings_done(struct settings *s)
     texts_done(&s->from_working_directory);
     texts_done(&s->replaced_by_dev);
     texts_done(&s->retired);
+    texts_done(&s->places);
     free(s->functions);
     free(s->sinks);
     free(s->namespaces);

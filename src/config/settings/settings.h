@@ -61,6 +61,7 @@ struct settings {
     struct texts from_working_directory; /* settings: see settings_file.c */
     struct texts replaced_by_dev;        /* settings of the file */
     struct texts retired;                /* see settings_retired.h */
+    struct texts places; /* pairs of setting and line; see load_secrets.h */
 };
 
 /* Everything as when nobody says; no namespace. */
