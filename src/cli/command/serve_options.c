@@ -251,9 +251,10 @@ static int read_dev(const struct options *o, struct serve_options *ret)
     if (status != 0) {
         return status;
     }
-    if (s->server.listen.host[0] == '\0') {
+    if (s->server.listen.host[0] == '\0' || s->tls.listen.host[0] == '\0') {
         return options_complain(o->command,
-                                "a development node cannot have listen = none");
+                                "a development node cannot have listen = none "
+                                "or tls.listen = none");
     }
     dev_choose_dns(&ret->dev, s->tls.listen.host, s->dns);
     s->dns_domain = ret->dev.has_subdomains ? DEV_DOMAIN : NULL;

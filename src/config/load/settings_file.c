@@ -455,6 +455,29 @@ static bool is_dns(const char *dns)
     return strchr(dns, '/') == NULL && url_parse(text, &url, NULL) == 0;
 }
 
+/* Whoever turns plain HTTP off must not keep a second plain port by mistake. */
+static int check_listen(struct load *l, struct why *why)
+{
+    const struct settings *s = l->settings;
+
+    if (s->server.listen.host[0] != 0) {
+        return 0;
+    }
+    l->line = line_of(l, "listen");
+    if (s->tls.listen.host[0] == 0) {
+        return why_set(why, RC_MALFORMED, "listen: none requires tls.listen");
+    }
+    if (s->server.listen_also.host[0] == 0) {
+        return 0;
+    }
+    l->line = line_of(l, "listen_also");
+    return why_set(why,
+                   RC_MALFORMED,
+                   "listen_also: this port has no TLS, although listen is "
+                   "none; write listen_also = none, or move its address to "
+                   "listen");
+}
+
 /* What each setting allows, and the whole does not. */
 static int check_together(struct load *l, struct why *why)
 {
@@ -468,9 +491,8 @@ static int check_together(struct load *l, struct why *why)
                        "search_working_directory: must precede %s in the file",
                        s->from_working_directory.items[0]);
     }
-    l->line = line_of(l, "listen");
-    if (s->server.listen.host[0] == 0 && s->tls.listen.host[0] == 0) {
-        return why_set(why, RC_MALFORMED, "listen: none requires tls.listen");
+    if (check_listen(l, why) != 0) {
+        return RC_MALFORMED;
     }
     l->line = line_of(l, "tls.listen");
     if (s->tls.listen.host[0] != 0 &&

@@ -26,7 +26,8 @@ static const struct settings_entry node_entries[] = {
             "Address for HTTP and WebSocket without TLS. The value none "
             "disables it and requires tls.listen."),
     ADDRESS("listen_also", server.listen_also, "",
-            "A second address for HTTP and WebSocket without TLS."),
+            "A second address for HTTP and WebSocket without TLS, or none. It "
+            "cannot be combined with listen = none."),
     NUMBER("shards", server.shards, "0", 0, 256,
            "Number of threads that serve connections; 0 means one per core, "
            "even in a container with a lower CPU limit."),

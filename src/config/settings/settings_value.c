@@ -204,13 +204,12 @@ static int assign_text(const struct settings_entry *entry,
     return 0;
 }
 
-/* An address with a default cannot be turned off by leaving it out. */
-static int assign_address(const struct settings_entry *entry,
-                          struct bytes text,
+/* With none, a file turns off a default, and an override an earlier value. */
+static int assign_address(struct bytes text,
                           struct address *ret,
                           struct why *why)
 {
-    if (entry->initial[0] != '\0' && bytes_equal_text(text, "none")) {
+    if (bytes_equal_text(text, "none")) {
         *ret = (struct address){0};
         return 0;
     }
@@ -280,7 +279,7 @@ int settings_value_assign(const struct settings_entry *entry,
     case SETTINGS_TEXT:
         return assign_text(entry, values[0], field, why);
     case SETTINGS_ADDRESS:
-        return assign_address(entry, values[0], field, why);
+        return assign_address(values[0], field, why);
     case SETTINGS_LIST:
         return assign_list(entry, values, value_count, field, why);
     }

@@ -114,18 +114,20 @@ static void tell_started(const struct server *server)
 {
     const struct server_options *o = server->common.options;
     char listen[ADDRESS_TEXT_BYTES_MAX];
+    char also[ADDRESS_TEXT_BYTES_MAX];
     char tls[ADDRESS_TEXT_BYTES_MAX];
     char admin[ADDRESS_TEXT_BYTES_MAX];
     char cluster[ADDRESS_TEXT_BYTES_MAX];
 
     print_address(&server->ports.at[SERVER_PLAIN], listen);
+    print_address(&server->ports.at[SERVER_ALSO], also);
     print_address(&server->ports.at[SERVER_TLS], tls);
     print_address(&server->ports.at[SERVER_ADMIN], admin);
     print_address(o->cluster != NULL ? &o->cluster->listen : NULL, cluster);
     logger_line(LOGGER_NODE_STARTED,
                 "version=%s listen=%s tls=%s cluster=%s shards=%u "
                 "connections_max=%zu queue_bytes_max=%zu log_bytes_max=%llu "
-                "admin=%s",
+                "admin=%s listen_also=%s",
                 PACKAGE_VERSION,
                 listen,
                 tls,
@@ -134,7 +136,8 @@ static void tell_started(const struct server *server)
                 server->common.config->apis->limits->connections_max,
                 o->queue_bytes_max,
                 (unsigned long long)o->log.bytes_max,
-                admin);
+                admin,
+                also);
 }
 
 /* Let clients in. */
@@ -460,7 +463,8 @@ static int confine(struct server *server, const struct server_options *o)
         .audit_file = o->audit_file,
         .files = o->files,
         .programs = programs,
-        .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
+        .low_ports = is_low(&o->listen) || is_low(&o->listen_also) ||
+                     is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
     int rc = o->tls == NULL ? 0
