@@ -27,8 +27,10 @@ COPY --from=build /build/packages /tmp/packages
 RUN apt-get update -qq && xargs apt-get install -y -qq \
         --no-install-recommends ca-certificates openssl </tmp/packages && \
     rm -rf /tmp/packages /var/lib/apt/lists/*
+# Under --user, another user must reach a file that is mounted into /etc/weir.
 RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \
-    install -d -o weir -g weir -m 700 /var/lib/weir /etc/weir
+    install -d -o weir -g weir -m 700 /var/lib/weir && \
+    install -d -o weir -g weir -m 711 /etc/weir
 COPY --from=build /build/weir* /usr/bin/
 COPY contrib/docker/start /usr/bin/weir-start
 # Kubernetes can verify runAsNonRoot only for a number.

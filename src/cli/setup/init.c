@@ -312,9 +312,14 @@ static int run(const struct options *o)
             strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
 
         if (value != NULL && !text_is_word(bytes_text(value), "-._~:/@[]*")) {
-            fault = "expected letters, digits or -._~:/@[]*";
-        } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
-                   !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
+            return options_complain(o->command,
+                                    "--%s: expected letters, digits or "
+                                    "-._~:/@[]*, but the value is '%s'",
+                                    name,
+                                    value);
+        }
+        if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
+            !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
             fault = "expected a host without a port, or [IPv6]";
         } else if (strcmp(name, "proxy") == 0 &&
                    !ip_network_parse(bytes_text(value), &network)) {
