@@ -1644,8 +1644,9 @@ components:
         readers:
           type: integer
           format: int64
-          description: The matched readers on the nodes in `responded`. Absent
-            if one of those cannot count them.
+          description: The readers that match the request's own user and channel,
+            on the nodes in `responded`. Absent if one of those cannot count
+            them.
         warning:
           type: string
           description: The recheck is stored on too few nodes.
@@ -1982,13 +1983,19 @@ components:
       description: Give either `credential` or `id`.
       properties:
         credential: {type: string, description: An API key or a token.}
-        id: {type: string, description: A key's ID or a token's `sub` or `jti`.}
+        id:
+          type: string
+          description: A key's ID, a token's `sub` or `jti`, or an authorizer's
+            user.
         until:
           type: [integer, 'null']
           format: int64
           description: Unix time. An RFC 3339 string is also accepted.
         undo: {type: boolean}
-        force: {type: boolean, description: Ignore `limits.revocations_max`.}
+        force:
+          type: boolean
+          description: Ignore `limits.revocations_max`, and accept an ID that
+            looks like a mistake, such as a path.
     Revocation:
       type: object
       required: [id, all, until]

@@ -76,8 +76,8 @@ static void print_members(struct bytes object, struct buffer *out)
     }
 }
 
-void invocation_headers(const struct invocation_caller *caller,
-                        struct buffer *out)
+void invocation_fields(const struct invocation_caller *caller,
+                       struct buffer *out)
 {
     const struct http_head *head = NULL;
     struct bytes value;
@@ -100,6 +100,12 @@ void invocation_headers(const struct invocation_caller *caller,
                     out);
         buffer_text(out, ", ");
     }
+}
+
+void invocation_headers(const struct invocation_caller *caller,
+                        struct buffer *out)
+{
+    invocation_fields(caller, out);
     buffer_text(out, caller->address);
     if (caller->key_id != NULL) {
         buffer_text(out, "\",\"x-weir-key-id\":\"");

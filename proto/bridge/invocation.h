@@ -15,7 +15,7 @@ struct http_request;
 struct invocation_caller {
     const struct http_request *request; /* over HTTP; else NULL, and */
     struct bytes authorization;         /* this object of its message */
-    struct bytes headers;  /* or what invocation_headers() made of them */
+    struct bytes headers;  /* or what invocation_fields() made of either */
     const char *address;   /* neither of these needs escapes */
     const char *key_id;    /* NULL: it is not known yet, nor are the next */
     struct bytes identity; /* the members of that object; len 0: null */
@@ -23,6 +23,11 @@ struct invocation_caller {
     bool ends;             /* the request ends a stream or removes a value */
     uint8_t connection_id[16];
 };
+
+/* Append the part of invocation_headers() that comes from the request. It ends
+ * inside x-forwarded-for, and says nothing about the connection. */
+void invocation_fields(const struct invocation_caller *caller,
+                       struct buffer *out);
 
 /* Append the members of an object of its header fields. */
 void invocation_headers(const struct invocation_caller *caller,

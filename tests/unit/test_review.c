@@ -10,6 +10,8 @@ enum { READERS = STEP_VISITS_MIN + 50 };
 struct crowd {
     struct shard_world *w;
     struct namespace_table namespaces;
+    struct shard_rules rules;
+    struct config_snapshot config;
     struct recheck_log log;
     struct shard_peer *readers[READERS];
 };
@@ -34,24 +36,32 @@ static void end(struct crowd *c)
     recheck_log_done(&c->log);
 }
 
-/* Afterwards, the world has only this namespace. */
+/* Afterwards, the world has only this namespace. The shard compares the new
+ * snapshot with the old one, which therefore stays as it is. */
 static void reload(struct crowd *c,
                    const char *name,
                    const struct namespace_rules *namespace)
 {
-    struct shard_rules rules = shard_world_rules(c->w);
-
     shard_world_namespace(c->w, &c->namespaces, name, namespace);
-    rules.namespaces = &c->namespaces;
-    shard_world_change(c->w, rules);
+    c->rules = shard_world_rules(c->w);
+    c->rules.namespaces = &c->namespaces;
+    c->config = (struct config_snapshot){.apis = &c->rules, .api_count = 1};
+    shard_world_step(
+        c->w,
+        &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = &c->config});
 }
 
-/* The readers are older than the handler, so a recheck ends each of them. */
 static void add_handler(struct crowd *c)
 {
-    struct handler *handler = handler_new(bytes_text("other"), 1024);
+    struct handler *handler = handler_new(bytes_text("other"), 1 << 20);
 
-    handler->hooks[HANDLER_SUBSCRIBE].kind = HANDLER_DIRECT;
+    handler->hooks[HANDLER_SUBSCRIBE] = (struct handler_hook){
+        .kind = HANDLER_DIRECT,
+        .backend =
+            backend_new("other",
+                        "on_subscribe",
+                        &(struct backend_options){.url = "http://backend",
+                                                  .concurrency_max = 64})};
     reload(c,
            "other",
            &(struct namespace_rules){.history = true, .handler = handler});
@@ -82,6 +92,28 @@ static void tick(struct crowd *c, int count)
     while (count-- > 0) {
         shard_world_step(c->w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
         shard_world_settle(c->w);
+    }
+}
+
+/* Give this status to the handler's calls, until it gets no more. */
+static void respond(struct crowd *c, int status)
+{
+    for (bool called = true; called;) {
+        struct list calls;
+        struct list *node;
+
+        tick(c, 2);
+        list_init(&calls);
+        shard_take_calls(c->w->shard, &calls);
+        called = !list_empty(&calls);
+        while ((node = list_pop_front(&calls)) != NULL) {
+            struct call *call = list_entry(node, struct call, node);
+
+            call->status = status;
+            shard_world_step(
+                c->w,
+                &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = call});
+        }
     }
 }
 
@@ -150,13 +182,13 @@ static void recheck_takes_steps(const char *pattern)
 
     begin(&c);
     add_handler(&c);
-    tick(&c, 1);
+    respond(&c, 200);
     recheck(&c, pattern);
     publish(&c);
     tap_equal(c.w->metrics.subscriptions_suspended, STEP_VISITS_MIN);
-    tap_equal(c.w->metrics.replays_begun, STEP_VISITS_MIN);
-    tick(&c, 1);
-    each_gets(&c, "\"connection_error\"");
+    tap_equal(c.w->metrics.replays_begun, READERS + STEP_VISITS_MIN);
+    respond(&c, 403);
+    each_gets(&c, "\"subscribe_error\"");
     end(&c);
 }
 
@@ -174,8 +206,40 @@ TAP_CASE(a_recheck_during_a_reload_covers_the_readers_that_it_reviews_later)
     add_handler(&c);
     recheck(&c, "/other/*");
     publish(&c);
-    tick(&c, 2);
-    each_gets(&c, "\"connection_error\"");
+    respond(&c, 403);
+    each_gets(&c, "\"subscribe_error\"");
+    end(&c);
+}
+
+TAP_CASE(a_new_handler_takes_steps_and_an_allowed_reader_misses_nothing)
+{
+    struct crowd c;
+
+    begin(&c);
+    add_handler(&c);
+    publish(&c);
+    tap_equal(c.w->metrics.subscriptions_suspended, STEP_VISITS_MIN);
+    respond(&c, 200);
+    tap_equal(c.w->metrics.handler_invocations, READERS);
+    each_gets(&c, "\"data\"");
+    end(&c);
+}
+
+TAP_CASE(a_new_handlers_failures_are_denials_only_after_five_minutes)
+{
+    struct crowd c;
+
+    begin(&c);
+    add_handler(&c);
+    publish(&c);
+    respond(&c, 403);
+    c.w->now.mono_ms += 299000;
+    respond(&c, 403);
+    tap_equal(c.w->metrics.subscriptions_suspended, READERS);
+    each_gets(&c, "\"ka\"");
+    c.w->now.mono_ms += 2000;
+    respond(&c, 403);
+    each_gets(&c, "\"subscribe_error\"");
     end(&c);
 }
 
@@ -185,7 +249,7 @@ TAP_CASE(a_recheck_skips_no_reader_when_others_leave_between_its_steps)
 
     begin(&c);
     add_handler(&c);
-    tick(&c, 1);
+    respond(&c, 200);
     recheck(&c, "/other/*");
     publish(&c);
     for (size_t i = 0; i < READERS; i += 2) {
@@ -195,6 +259,7 @@ TAP_CASE(a_recheck_skips_no_reader_when_others_leave_between_its_steps)
     tick(&c, 1);
     tap_equal(c.w->metrics.subscriptions_suspended, READERS / 2);
     tap_equal(c.w->metrics.subscriptions_open, READERS / 2);
+    respond(&c, 200);
     end(&c);
 }
 

@@ -17,6 +17,11 @@
 #include "src/node/resume/resume_denial.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+/* Results of room_of() that are not hashes. */
+#define ROOM_ANY 0
+#define ROOM_NONE 1
 
 struct access_table *access_table_new(uint64_t seed)
 {
@@ -24,6 +29,7 @@ struct access_table *access_table_new(uint64_t seed)
 
     map_init(&t->accesses, seed);
     map_init(&t->contexts, seed);
+    map_init(&t->changed, seed);
     list_init(&t->requests);
     heap_init(&t->expiries);
     list_init(&t->lanes);
@@ -37,6 +43,7 @@ void access_table_free(struct access_table *t)
     access_question_done(t);
     map_done(&t->accesses);
     map_done(&t->contexts);
+    map_delete_all(&t->changed);
     heap_done(&t->expiries);
     for (size_t i = 0; i < ACCESS_RECENT_MAX; i++) {
         free(t->recent[i]);
@@ -60,17 +67,37 @@ static struct access *add(struct subscription *s)
     return a;
 }
 
+/* A hash of the first two segments if the pattern has more, so that a recheck
+ * of a room's wildcard need not visit the readers of other rooms. */
+static uint32_t room_of(struct bytes pattern)
+{
+    size_t slashes = 0;
+
+    for (size_t i = 0; i < pattern.len; i++) {
+        if (pattern.data[i] == '/' && ++slashes == 3) {
+            return (uint32_t)hash_name(bytes_of(pattern.data, i)) | 2;
+        }
+    }
+    return bytes_ends_with(pattern, bytes_text("*")) ? ROOM_ANY : ROOM_NONE;
+}
+
 static void set_user(struct access *a, const struct grant *grant)
 {
     const struct subscription *s = a->subscription;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(s, patterns);
+    struct channel_name unscoped;
     uint8_t mode;
 
     s->client->shard->accesses->rows[a->row] = (struct access_row){
         {access_scope_user(lease_user(&s->lease, &mode)),
          access_scope_user(lease_user(&s->client->lease, &mode))},
+        count > 1 ? ROOM_ANY
+                  : room_of(channel_name_view(
+                        channel_name_unscoped(patterns, &unscoped))),
         a};
-    a->principal =
-        grant != NULL ? resume_denial_principal(s->client, grant) : 0;
+    a->principal = grant != NULL ? resume_denial_principal(s->client, grant)
+                                 : access_context_principal(s);
 }
 
 void access_admit(struct subscription *s,
@@ -80,18 +107,23 @@ void access_admit(struct subscription *s,
 {
     bool handled = pending_is_decided(s->client);
     const struct grant *grant = grants[s->link_count - 1];
-    struct access *a;
+    struct access *a = access_of(s);
+    bool decided = handled || grant->terms.mode == AUTH_AWS_LAMBDA ||
+                   lease_question(&s->client->lease).len > 0;
 
-    if (!handled && grant->terms.mode != AUTH_AWS_LAMBDA &&
-        lease_question(&s->client->lease).len == 0) {
+    if (decided && a == NULL) {
+        a = add(s);
+    }
+    if (handled || s->context == NULL) {
+        access_context_keep(s, grant, msg, false);
+    }
+    if (!decided) {
         return;
     }
-    a = s->decided ? access_of(s) : add(s);
     a->further = further;
     set_user(a, grant);
     if (handled) {
         subscriber_restrict(s, pending_running(s->client)->call.not_before_ms);
-        access_context_keep(a, grant, msg, false);
     }
     if (handled && a->question == NULL) {
         access_question_set_expiry(a, MOMENT_NEVER);
@@ -120,12 +152,15 @@ void access_renew(struct subscription *s,
     bool own = subscribes && bytes_equal(msg->id, subscription_id(s));
 
     check(s->link_count == 1);
-    if (a == NULL || (own && pending_is_decided(s->client))) {
+    if (own && pending_is_decided(s->client)) {
+        return;
+    }
+    access_context_keep(s, grant, msg, !own);
+    if (a == NULL) {
         return;
     }
     set_user(a, grant);
-    if (a->context != NULL || has_handler(s, 0)) {
-        access_context_keep(a, grant, msg, !own && a->context != NULL);
+    if (has_handler(s, 0)) {
         if (a->expiry.due == MOMENT_NEVER) {
             access_question_set_expiry(a, former_end_ms);
         }
@@ -134,13 +169,84 @@ void access_renew(struct subscription *s,
     }
 }
 
-void access_review(struct subscription *s)
+static bool same_text(const char *a, const char *b)
 {
-    for (size_t i = 0; !s->decided && i < s->link_count; i++) {
-        if (has_handler(s, i)) {
-            set_user(add(s), NULL);
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* Timeouts, limits, headers and secrets do not change who decides. */
+static bool same_target(const struct backend *a, const struct backend *b)
+{
+    if (a == NULL || b == NULL) {
+        return a == b;
+    }
+    return same_text(a->options.url, b->options.url) &&
+           same_text(a->options.code, b->options.code) &&
+           same_text(a->options.aws != NULL ? a->options.aws->resource : NULL,
+                     b->options.aws != NULL ? b->options.aws->resource : NULL);
+}
+
+/* `old` may be NULL. With `fail = open`, it may have admitted anybody. */
+static bool decides_alike(const struct handler *old, const struct handler *next)
+{
+    const struct handler_hook *b = &next->hooks[HANDLER_SUBSCRIBE];
+    const struct handler_hook *a =
+        old != NULL ? &old->hooks[HANDLER_SUBSCRIBE] : NULL;
+
+    return a != NULL && a->kind == b->kind &&
+           (a->fail == HANDLER_CLOSED || b->fail == HANDLER_OPEN) &&
+           same_target(a->backend, b->backend) &&
+           (b->kind == HANDLER_DIRECT || same_target(old->code, next->code));
+}
+
+void access_reload(struct shard *shard, const struct config_snapshot *next)
+{
+    struct access_table *t = shard->accesses;
+
+    map_delete_all(&t->changed);
+    for (size_t i = 0; i < next->api_count; i++) {
+        const struct namespace_table *table = next->apis[i].namespaces;
+
+        for (size_t k = 0; k < table->count; k++) {
+            const struct handler *handler = access_handler(table->items[k]);
+            struct bytes name = table->items[k]->window.name_space;
+            const struct namespace_rules *old =
+                apis_namespace(shard->options.config, name);
+
+            if (handler != NULL && old != NULL &&
+                !decides_alike(access_handler(old), handler)) {
+                (void)map_add(&t->changed, sizeof(struct map_node), name);
+            }
         }
     }
+    list_each(node, &t->requests)
+    {
+        struct pending_request *p =
+            list_entry(node, struct pending_request, node);
+
+        /* An event stream may have channels that it is not waiting for. */
+        p->voided |= t->changed.count > 0;
+    }
+}
+
+void access_review(struct subscription *s)
+{
+    const struct map *changed = &s->client->shard->accesses->changed;
+    uint32_t parts = 0;
+
+    for (size_t i = 0; changed->count > 0 && i < s->link_count; i++) {
+        struct bytes name = event_namespace(s->links[i].topic->node.key);
+
+        parts |= (uint32_t)(map_find(changed, name) != NULL) << i;
+    }
+    if (parts == 0) {
+        return;
+    }
+    if (!s->decided) {
+        set_user(add(s), NULL);
+    }
+    access_question_add_for_change(access_of(s), parts);
+    fanout_set_aside(s);
 }
 
 void access_refuse(struct subscription *s, enum problem problem)
@@ -158,11 +264,11 @@ void access_drop(struct subscription *s)
     struct access_table *t = s->client->shard->accesses;
     struct access *a = access_of(s);
 
+    access_context_release(s);
     if (a == NULL) {
         return;
     }
     access_question_cancel(a);
-    access_context_release(a);
     heap_remove(&t->expiries, &a->expiry);
     map_remove(&t->accesses, &a->node);
     t->rows[a->row] = t->rows[t->accesses.count];
@@ -222,16 +328,18 @@ static bool void_channel(struct shard *shard,
 
 /* The scan runs backwards, because the last row moves into a dropped reader's.
  * It may therefore visit a reader twice, but it misses none. Rows of other
- * users are cheap to skip, and do not count as visits. */
+ * users and rooms are cheap to skip, and do not count as visits. */
 void access_continue(struct shard *shard, size_t visits_max)
 {
     const struct access_table *t = shard->accesses;
     size_t left = smaller(shard->rows_to_recheck, t->accesses.count);
+    uint32_t room = room_of(t->scope.pattern);
 
     for (size_t visits = 0; left > 0 && visits < visits_max;) {
         const struct access_row *row = &t->rows[--left];
 
-        if (access_scope_has_user(&t->scope, row->users[0], row->users[1])) {
+        if (access_scope_has_user(&t->scope, row->users[0], row->users[1]) &&
+            (room <= ROOM_NONE || row->room == ROOM_ANY || row->room == room)) {
             void_parts(row->access, &t->scope);
             visits++;
         }

@@ -7,6 +7,8 @@
  * notices only a delay. A denial ends it. After a failure it stays suspended,
  * and the question is repeated.
  *
+ * A new or changed onSubscribe rechecks the readers of its namespace.
+ *
  * A recheck during a question does not discard the answer, which still allows
  * the events from before that recheck. So frequent rechecks starve nobody.
  *
@@ -23,6 +25,7 @@
 #include "src/node/auth/lease.h"
 
 struct client_msg;
+struct config_snapshot;
 struct recheck;
 struct shard;
 
@@ -45,7 +48,12 @@ void access_renew(struct subscription *s,
                   const struct client_msg *msg,
                   uint64_t former_end_ms);
 
-/* The configuration has changed, and may have given it a handler. */
+/* The shard is about to switch to `next`. Note the namespaces that get a new or
+ * different onSubscribe, and void the decisions that requests await. No review
+ * may be in progress. */
+void access_reload(struct shard *shard, const struct config_snapshot *next);
+
+/* Recheck the reader if it has a pattern in one of those namespaces. */
 void access_review(struct subscription *s);
 
 /* The node is about to end it. A denial in a recheck prevents its resume. */

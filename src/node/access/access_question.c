@@ -26,6 +26,9 @@
 /* A question overtakes less urgent ones that have waited less than this. */
 #define URGENT_MS 30000
 
+/* The time that an operator has to repair a new handler that fails. */
+#define REPAIR_MS 300000
+
 /* See defer_denial(). */
 #define DEFER_MS_MAX 10000
 #define DEFER_POLL_MS 50
@@ -50,7 +53,8 @@ struct access_question {
     bool rechecked;        /* otherwise only renewed */
     bool extended;         /* the last cause was ACCESS_EXTENSION */
     uint32_t retry_ms;
-    uint64_t end_ms; /* unless 0: it is denied, and ends by then */
+    uint64_t end_ms;    /* unless 0: it is denied, and ends by then */
+    uint64_t repair_ms; /* until then, every failure is retried */
 
     /* Of this attempt. */
     uint32_t left;        /* the parts that are not asked yet */
@@ -120,12 +124,15 @@ static void free_lane(struct access_lane *lane)
 static void on_decided(struct pending_call *call)
 {
     struct access_question *q = list_entry(call, struct access_question, call);
+    bool retries =
+        q->access != NULL && call->problem == PROBLEM_HANDLER_FAILED &&
+        q->access->subscription->client->shard->now.mono_ms < q->repair_ms;
 
     check(q->problem == PROBLEM_PENDING);
     q->table->answered = true;
     q->unsure |= (uint32_t)call->unsure << q->part;
     q->problem = call->problem;
-    if (q->problem != PROBLEM_NONE && call->outage) {
+    if (q->problem != PROBLEM_NONE && (call->outage || retries)) {
         q->problem = PROBLEM_HANDLER_OUTAGE;
     } else if (q->problem != PROBLEM_NONE &&
                (q->rechecked || q->problem != PROBLEM_HANDLER_FAILED)) {
@@ -167,8 +174,16 @@ void access_question_add(struct access *a,
     q->extended = cause == ACCESS_EXTENSION;
     if (cause > ACCESS_RENEWAL) {
         q->rechecked = true;
+        q->repair_ms = 0;
         subscriber_suspend(a->subscription, SUSPEND_RECHECK);
     }
+}
+
+void access_question_add_for_change(struct access *a, uint32_t parts)
+{
+    access_question_add(a, parts, ACCESS_RECHECK_ALL);
+    a->question->repair_ms =
+        a->subscription->client->shard->now.mono_ms + REPAIR_MS;
 }
 
 void access_question_cancel(struct access *a)
@@ -225,6 +240,7 @@ static bool ask(struct access_question *q)
                                     part != ACCESS_CONNECTION && ends_others(s),
                                     &fresh)
             : PROBLEM_NONE;
+    struct handler_run *run;
 
     if (problem == PROBLEM_PENDING) {
         return false;
@@ -232,13 +248,11 @@ static bool ask(struct access_question *q)
     if (problem != PROBLEM_NONE || handler == NULL) {
         q->problem =
             problem == PROBLEM_UNAUTHORIZED ? PROBLEM_REVOKED : problem;
-    } else if (a->context == NULL) {
+    } else if ((run = access_context_run(s, fresh, handler, &pattern)) ==
+               NULL) {
         q->problem = PROBLEM_AUTHORIZER; /* which every client retries */
         q->lacks_context = true;
     } else {
-        struct handler_run *run =
-            access_context_run(a, fresh, handler, &pattern);
-
         q->problem = handler_run_admit(run, 0) ? PROBLEM_PENDING : PROBLEM_BUSY;
         if (q->problem == PROBLEM_PENDING) {
             run->part = (uint8_t)part;
@@ -336,7 +350,10 @@ static void conclude(struct access_question *q, access_question_end *end)
             ? 0
             : (uint32_t)smaller(larger(2 * (uint64_t)q->retry_ms, RETRY_MS_MIN),
                                 RETRY_MS_MAX);
-    q->lane->rest_ms = q->unsure == 0 ? 0 : now_ms + RETRY_MS_MIN;
+    /* A new handler may throw to deny, which must not delay other readers. */
+    if (q->retry_ms != RETRY_MS_MIN || q->repair_ms <= now_ms) {
+        q->lane->rest_ms = q->unsure == 0 ? 0 : now_ms + RETRY_MS_MIN;
+    }
     if (q->voided != 0) {
         heap_insert(&q->lane->waiting, &q->due, now_ms + q->retry_ms);
     } else {

@@ -29,6 +29,10 @@ void access_question_add(struct access *a,
                          uint32_t parts,
                          enum access_cause cause);
 
+/* A recheck for a new or changed handler. That may be a broken deployment, so
+ * its failures are retried for a while before they count as denials. */
+void access_question_add_for_change(struct access *a, uint32_t parts);
+
 void access_question_cancel(struct access *a); /* it may have none */
 
 void access_question_set_expiry(struct access *a, uint64_t wall_ms);

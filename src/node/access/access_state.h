@@ -14,8 +14,8 @@
  * its patterns, and this one for its connection. */
 #define ACCESS_CONNECTION SUBSCRIPTION_PATTERNS_MAX
 
-/* What onSubscribe was told about a caller. The subscriptions of a connection
- * share one, if they came with the same headers. */
+/* What onSubscribe is told about a caller. The subscriptions of a shard share
+ * one if they came with the same credential and headers. */
 struct access_context {
     struct map_node node; /* by its text */
     size_t references;
@@ -26,7 +26,6 @@ struct access {
     struct map_node node; /* by the next member */
     struct subscription *subscription;
     const struct lease_further *further;
-    struct access_context *context;   /* NULL: none was kept */
     struct access_question *question; /* NULL: no part is void */
     uint64_t principal;               /* resume_denial_principal() */
     size_t row;
@@ -37,9 +36,10 @@ struct access {
     struct heap_node expiry;
 };
 
-/* A search for a user reads this dense array. */
+/* A search for a user or a wildcard reads this dense array. */
 struct access_row {
     uint32_t users[2]; /* of the subscription and of its connection */
+    uint32_t room;     /* see room_of() in access.c */
     struct access *access;
 };
 
@@ -63,6 +63,9 @@ struct access_table {
     struct access_row *rows; /* one for each access */
     size_t row_capacity;
     struct list requests; /* that wait for onSubscribe (pending.h) */
+
+    /* The namespaces whose onSubscribe the last reload has changed. */
+    struct map changed;
 
     /* The recheck that access_continue() applies, and its pattern's text. */
     struct access_scope scope;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The question has the entry's "key" and "version". It repeats the recheck as
  * "api", "user" and "channel" for a node that the entry has not reached yet.
+ * "companion" is the channel of a second entry, which precedes that one.
  *
  * A part has "readers", unless its shard cannot count them or runs an older
  * release. A sum would then be too low, so the result has none either. */
@@ -49,12 +50,18 @@ static bool step(struct shard *shard, struct survey_part *part)
         .api = word_at(q, "api"),
         .user = bytes_text(user != NULL ? user : ""),
         .pattern = recheck_log_is_pattern(pattern) ? pattern : bytes_text("")};
+    struct recheck companion = recheck;
     bool *applied = part->state;
     uint64_t version;
 
     if (!*applied &&
         (key == NULL || !text_hex_u64(word_at(q, "version"), &version) ||
          registry_get(shard->options.registry, key, NULL) != version)) {
+        companion.pattern = word_at(q, "companion");
+        if (companion.pattern.len > 0 &&
+            recheck_log_is_pattern(companion.pattern)) {
+            access_recheck(shard, &companion);
+        }
         access_recheck(shard, &recheck);
     }
     *applied = true;
@@ -100,6 +107,31 @@ static enum problem on_applied(struct client *client,
     return PROBLEM_NONE;
 }
 
+/* Applications often use a channel and the wildcard below it as one room, so a
+ * recheck of either includes the other. False: there is no such pattern, or the
+ * caller may not recheck it. */
+static bool find_companion(const struct client *client,
+                           const struct grant *grant,
+                           const struct channel_name *channel,
+                           struct channel_name *ret)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CHANNEL_NAME_BYTES_MAX};
+
+    if (channel->namespace_len == 0) {
+        return false;
+    }
+    channel_name_print(channel_name_view(channel), &text);
+    if (channel->wildcard) {
+        text.len -= strlen("/*");
+    } else {
+        buffer_text(&text, "/*");
+    }
+    return !text.overflowed &&
+           client_channel(client, buffer_view(&text), true, ret) ==
+               PROBLEM_NONE &&
+           grant_lacks(grant, RIGHT_RECHECK, ret) == NULL;
+}
+
 /* `user` may be NULL. */
 static enum problem record(struct client *client,
                            const struct grant *grant,
@@ -115,6 +147,8 @@ static enum problem record(struct client *client,
         .user = grant_user_shorten(user != NULL ? user : "", "id", room),
         .pattern = channel->namespace_len > 0 ? channel_name_view(channel)
                                               : bytes_text("")};
+    struct recheck companion = recheck;
+    struct channel_name other;
 
     audit(client,
           &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
@@ -122,8 +156,13 @@ static enum problem record(struct client *client,
                                 .grant = grant,
                                 .channel = channel,
                                 .target = user});
-    access_log_put(shard, &recheck, key);
     buffer_u8(&q, '{');
+    if (find_companion(client, grant, channel, &other)) {
+        companion.pattern = channel_name_view(&other);
+        access_log_put(shard, &companion, key);
+        json_edit_string(&q, "companion", companion.pattern);
+    }
+    access_log_put(shard, &recheck, key);
     json_edit_text(&q, "key", key);
     json_edit_hex(
         &q, "version", registry_get(shard->options.registry, key, NULL));

@@ -19,7 +19,7 @@
 #define WORD_BYTES sizeof(void *)
 
 _Static_assert(PROBLEM_COUNT <= UINT8_MAX, "ended_by holds a problem");
-_Static_assert(sizeof(struct subscription) <= 104 && sizeof(struct topic) <= 64,
+_Static_assert(sizeof(struct subscription) <= 112 && sizeof(struct topic) <= 64,
                "every idle subscriber pays for these");
 _Static_assert(SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic_link) <=
                    UINT8_MAX * WORD_BYTES,

@@ -14,6 +14,7 @@
 #include "src/node/auth/lease.h"
 #include "src/node/delivery/eligibility.h"
 
+struct access_context;
 struct client;
 struct format;
 struct presence;
@@ -74,6 +75,7 @@ enum suspend_reason {
 struct subscription {
     struct list client_node; /* in its client's list */
     struct client *client;
+    struct access_context *context; /* may be NULL; see access_context.h */
     const struct format *format;
     struct lease_holder lease; /* of the key that allowed it */
     struct replay *replay;     /* NULL: live, see subscription_replay() */

@@ -142,12 +142,13 @@ static void review(struct client *c)
         struct subscription *s =
             list_entry(node, struct subscription, client_node);
 
-        access_review(s);
         problem = review_subscription(s);
         if (problem != PROBLEM_NONE && client_subscribes(c)) {
             rules_end_subscription(s, problem);
         } else if (problem != PROBLEM_NONE) {
             presence_revoke(s); /* an earlier one has ended the connection */
+        } else if (client_subscribes(c)) {
+            access_review(s);
         }
     }
 }
@@ -174,6 +175,9 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
 
     /* The new rules may allow what the present ones must still end. */
     rules_continue(shard, SIZE_MAX);
+    if (!same) {
+        access_reload(shard, config);
+    }
     for (uint32_t i = 0; !same && i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
