@@ -2,10 +2,12 @@
 /* `weir key revoke` and `weir key revoked`: one request each to a node. */
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/credentials.h"
 #include "proto/auth/imported_key.h"
+#include "proto/auth/jwt.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
@@ -16,9 +18,12 @@
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/key/key_text.h"
+#include "src/io/os/file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 
 static const struct options_entry revoke_entries[] = {
     ENDPOINT_OPTIONS,
@@ -31,7 +36,11 @@ static const struct options_entry revoke_entries[] = {
      "When the revocation ends: 2026-12-31, 2026-12-31T12:00:00Z or Unix "
      "seconds (default: when the key expires; never for an ID).",
      false},
-    {"force", NULL, "Revoke even above limits.revocations_max.", false},
+    {"force",
+     NULL,
+     "Revoke even above limits.revocations_max, or if the argument looks like "
+     "a mistake.",
+     false},
     {"undo", NULL, "Cancel the revocation.", false},
 };
 
@@ -48,8 +57,8 @@ const struct command key_revoke_command = {
     .summary = "Revoke one key, warrant or JWT on all nodes, and close the "
                "connections and subscriptions that use it. An ID revokes every "
                "matching credential: keys and warrants with that ID, tokens "
-               "with that sub or jti, an access key, or a certificate name. "
-               "Requires an admin key.",
+               "with that sub or jti, an authorizer's user, an access key, or "
+               "a certificate name. Requires an admin key.",
     COMMAND_OPTIONS(revoke_entries),
     .run = run_revoke,
 };
@@ -90,6 +99,25 @@ static void print(struct bytes revocation, bool undone)
     }
 }
 
+/* A user may have the name of a directory, and a key that of its own file. */
+static bool is_path(const char *word)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = JWT_BYTES_MAX};
+    struct api_key key;
+    struct stat status;
+    struct why why;
+
+    if (strcmp(word, "-") == 0 || stat(word, &status) != 0) {
+        return false;
+    }
+    if (!S_ISREG(status.st_mode)) {
+        return strchr(word, '/') != NULL;
+    }
+    return file_read_text(word, &text, &why) != 0 ||
+           api_key_read(plain_text_trim(buffer_view(&text)), &key) != 0 ||
+           strcmp(key.id, word) != 0;
+}
+
 static int run_revoke(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
@@ -104,6 +132,14 @@ static int run_revoke(const struct options *o)
     int status;
 
     buffer_init(&body, 8 * room.cap);
+    if (!whole && !options_has(o, "force") && !options_has(o, "undo") &&
+        is_path(o->operands[0])) {
+        say_line(key_revoke_command.name,
+                 "nothing was revoked: the argument names a file. To revoke "
+                 "the key in it, run 'weir key revoke - < FILE'. If it is an "
+                 "ID, add --force");
+        return OPTIONS_EXIT_USAGE;
+    }
     buffer_printf(&body, "{\"%s\":", whole ? "credential" : "id");
     json_value_quote(text, &body);
     if (!option_number_time(o, "until", &until_s)) {

@@ -4,6 +4,7 @@
 #include "src/node/api/auth_api.h"
 
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "config.h"
@@ -18,6 +19,7 @@
 #include "proto/key/rights.h"
 #include "src/node/access/access_log.h"
 #include "src/node/api/control_api.h"
+#include "src/node/auth/authority.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/client/audit.h"
@@ -32,6 +34,7 @@
 #include "src/node/mode/modes.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 static void print(const struct revocation *r, struct buffer *out)
 {
@@ -46,18 +49,67 @@ static void print(const struct revocation *r, struct buffer *out)
     buffer_u8(out, '}');
 }
 
-/* A key without a prefix looks like an ID, but must not be stored as one. */
-static bool is_key(const struct shard *shard, const char *id)
+/* A credential that is given as an ID must not be stored as one, because IDs
+ * are shown, and it would match nothing. */
+static bool is_credential(const struct shard *shard, const char *id)
 {
-    return imported_key_valid(bytes_text(id)) ||
-           api_find_key(&shard->options.config->apis->api, bytes_text(id));
+    struct bytes text = credentials_bearer(bytes_text(id));
+    struct jwt token;
+
+    return bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX)) ||
+           imported_key_valid(text) || jwt_parse(text, &token) ||
+           api_find_key(&shard->options.config->apis->api, text);
+}
+
+static bool is_damaged(const struct shard *shard, struct bytes text)
+{
+    struct jwt token;
+
+    if (api_find_key(&shard->options.config->apis->api, text) != NULL) {
+        return false;
+    }
+    if (bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX))) {
+        return !authority_is_intact(text);
+    }
+    if (bytes_starts_with(text, bytes_text(API_KEY_AWS_PREFIX))) {
+        return !imported_key_valid(text);
+    }
+    return credentials_like_jwt(text) && bytes_contain_text(text, ".") &&
+           !jwt_parse(text, &token);
+}
+
+/* What shows that the ID or the credential can match nothing, or NULL. The node
+ * cannot know every user, so an ID that it has never seen is no mistake. */
+static const char *mistake_in(const struct shard *shard, struct bytes body)
+{
+    struct bytes id = json_value_find(body, "id");
+    AUTO_FREE char *given = json_value_string(
+        id.len > 0 ? id : json_value_find(body, "credential"));
+    struct bytes text = bytes_text(given != NULL ? given : "");
+
+    if (text.len == 0) {
+        return NULL; /* read_request() refuses it */
+    }
+    if (plain_text_trim(text).len < text.len ||
+        strcspn(given, "\r\n") < text.len) {
+        return "has a line break, or white space around it";
+    }
+    if (strchr("\"'", given[0]) != NULL && given[text.len - 1] == given[0]) {
+        return "has quotes around it";
+    }
+    /* An opaque token in base64 can begin with a slash. */
+    if (id.len > 0 && given[strspn(given, ".~")] == '/') {
+        return "is a path, and not the key that the file contains";
+    }
+    return is_damaged(shard, credentials_bearer(text))
+               ? "is a damaged or incomplete key or JWT"
+               : NULL;
 }
 
 static bool read_request(const struct shard *shard,
                          struct bytes body,
                          struct moment now,
-                         struct revocation *ret,
-                         bool *ret_undo)
+                         struct revocation *ret)
 {
     enum { CREDENTIAL, ID, UNTIL, UNDO, COUNT };
     static const char *const names[] = {
@@ -76,14 +128,13 @@ static bool read_request(const struct shard *shard,
     if (text == NULL || text[0] == '\0') {
         return false;
     }
-    if (v[ID].len > 0 && !is_key(shard, text)) {
+    if (v[ID].len > 0 && !is_credential(shard, text)) {
         revocation_of_id(bytes_text(text), ret);
     } else if (!revocation_of_credential(bytes_text(text), ret)) {
         return false;
     }
-    *ret_undo = bytes_equal_text(v[UNDO], "true");
     /* A listed revocation of one credential must not return as one of all. */
-    if (v[ID].len > 0 && !*ret_undo &&
+    if (v[ID].len > 0 && !json_value_true(v[UNDO]) &&
         bytes_equal_text(json_value_find(body, "all"), "false")) {
         return false;
     }
@@ -100,8 +151,8 @@ static bool read_request(const struct shard *shard,
     return ret->end_ms > now.wall_ms;
 }
 
-/* A revoked ID ends what a key or a JWT has opened. An authorizer's token has
- * no such ID, so the authorizer is asked again about the user of that name. */
+/* The revoked ID matches only those decisions of an authorizer that name the
+ * user. A recheck also voids the others, such as a denial after an undo. */
 static void recheck_user(struct shard *shard, struct bytes body)
 {
     const struct config_snapshot *config = shard->options.config;
@@ -113,7 +164,7 @@ static void recheck_user(struct shard *shard, struct bytes body)
     for (size_t i = 0; i < config->api_count; i++) {
         has_authorizer |= config->apis[i].auth->lambda != NULL;
     }
-    if (has_authorizer && id != NULL && !is_key(shard, id)) {
+    if (has_authorizer && id != NULL && !is_credential(shard, id)) {
         access_log_put(
             shard,
             &(struct recheck){.every_api = true,
@@ -145,8 +196,10 @@ enum problem auth_api_revoke(struct client *client,
     const struct shard_options *o = &shard->options;
     struct revocation_table *table = modes_revocations(&shard->modes);
     struct bytes body = http_request_body(client->request);
+    bool force = json_value_true(json_value_find(body, "force"));
+    bool undo = json_value_true(json_value_find(body, "undo"));
+    const char *mistake;
     struct revocation r;
-    bool undo;
 
     if (destructive_refuse(client, &revoke_rules)) {
         return PROBLEM_NONE;
@@ -154,7 +207,15 @@ enum problem auth_api_revoke(struct client *client,
     if (control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }
-    if (!read_request(client->shard, body, now, &r, &undo)) {
+    if (!force && !undo && json_valid(body) &&
+        (mistake = mistake_in(shard, body)) != NULL) {
+        return http_answer_refuse(client,
+                                  PROBLEM_REVOCATION_MALFORMED,
+                                  "Nothing was revoked: the ID or credential "
+                                  "%s. If it is correct, use force",
+                                  mistake);
+    }
+    if (!read_request(client->shard, body, now, &r)) {
         return PROBLEM_REVOCATION_MALFORMED;
     }
     if (SHARD_METRIC(client->shard, cluster_clock_wrong) == 0) {
@@ -164,9 +225,8 @@ enum problem auth_api_revoke(struct client *client,
         return PROBLEM_REVOCATION_UNKNOWN;
     }
     if (!undo) {
-        if (!json_value_true(json_value_find(body, "force")) &&
-            !revocation_fits(
-                o->registry, &r, o->rules.limits->revocations_max)) {
+        if (!force && !revocation_fits(
+                          o->registry, &r, o->rules.limits->revocations_max)) {
             return PROBLEM_REVOCATIONS_TOO_MANY;
         }
         revocation_put(o->registry, now.wall_ms, &r);

@@ -195,6 +195,21 @@ int authority_check(struct authority *a,
     return rc;
 }
 
+bool authority_is_intact(struct bytes text)
+{
+    struct api_key_signed parts;
+    struct api_key key;
+    bool intact;
+
+    if (api_key_parse(text, &parts) != 0) {
+        return false;
+    }
+    intact = api_key_decode(buffer_view(&parts.payload), &key) == 0 &&
+             is_signed(&parts, &key);
+    buffer_done(&parts.payload);
+    return intact;
+}
+
 void authority_sign(struct api_key *key,
                     const uint8_t secret[64],
                     struct buffer *ret_text)

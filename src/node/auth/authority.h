@@ -63,6 +63,10 @@ int authority_check(struct authority *a,
                     struct authority_cost *cost,
                     struct authority_key *ret);
 
+/* Whether the text is a key or a warrant with a valid signature of the issuer
+ * that it names, trusted or not. */
+[[nodiscard]] bool authority_is_intact(struct bytes text);
+
 /* For whoever issues keys. `secret` is libsodium's 64-byte Ed25519 secret key;
  * key->issuer is filled in from it. Appends the text, or marks the buffer
  * overflowed when it would be over API_KEY_TEXT_BYTES_MAX. */

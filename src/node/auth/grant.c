@@ -207,8 +207,7 @@ static void take_times(struct grant *g,
     g->terms.end_ms = end_ms + p->expiry_leeway_ms;
 }
 
-/* As a revocation names it. */
-static uint64_t name_of_id(struct bytes id)
+uint64_t grant_name_of_id(struct bytes id)
 {
     char other[GRANT_ID_BYTES_MAX + 1];
 
@@ -230,7 +229,8 @@ void grant_of_token(struct grant *g,
                provider->source,
                sub != NULL ? bytes_text(sub) : grant_id_of("token", name, id));
     g->terms.names[GRANT_CREDENTIAL] = name;
-    g->terms.names[GRANT_OTHER] = jti != NULL ? name_of_id(bytes_text(jti)) : 0;
+    g->terms.names[GRANT_OTHER] =
+        jti != NULL ? grant_name_of_id(bytes_text(jti)) : 0;
     if (provider->tenants.count > 0) {
         AUTO_FREE char *iss = json_value_string(token->iss);
 

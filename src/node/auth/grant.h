@@ -20,8 +20,9 @@
 enum grant_name {
     GRANT_CREDENTIAL, /* what is signed of it, however it is spelt */
     GRANT_ID,
-    GRANT_SUBJECT, /* a token's sub where that is no id; a warrant's id */
-    GRANT_OTHER,   /* a token's jti; a warrant itself */
+    GRANT_SUBJECT, /* a token's sub where that is no id; a warrant's id; an
+                      authorizer's token, if it is revoked as an ID */
+    GRANT_OTHER,   /* a token's jti; a warrant itself; an authorizer's user */
     GRANT_NAME_COUNT,
 };
 
@@ -78,6 +79,9 @@ void grant_done(struct grant *g);
 struct bytes grant_id_of(const char *kind,
                          uint64_t name,
                          char ret[GRANT_ID_BYTES_MAX + 1]);
+
+/* The name under which a revocation of this ID is stored. */
+uint64_t grant_name_of_id(struct bytes id);
 
 /* Of a key, within its warrant, which may be NULL. */
 void grant_of_key(struct grant *g,

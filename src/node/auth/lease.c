@@ -8,6 +8,7 @@
 #include "base/container/array.h"
 #include "src/node/auth/grant_user.h"
 
+#include <stddef.h>
 #include <stdlib.h>
 
 struct lease_doubt {
@@ -61,10 +62,17 @@ void lease_holder_init(struct lease_holder *h)
     h->lease = NULL;
 }
 
+/* The last name is no part of the key. It follows from the credential, except
+ * for an authorizer's user, whom a denial or a failure does not name. */
+static struct bytes key_of(const struct grant_terms *terms)
+{
+    return bytes_of(terms, offsetof(struct grant_terms, names[GRANT_OTHER]));
+}
+
 static struct lease *find(const struct lease_table *t,
                           const struct grant_terms *terms)
 {
-    return (void *)map_find(&t->leases, bytes_of(terms, sizeof(*terms)));
+    return (void *)map_find(&t->leases, key_of(terms));
 }
 
 bool lease_exists(const struct lease_table *t, const struct grant_terms *terms)
@@ -108,9 +116,7 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
     for (int i = 0; i < GRANT_NAME_COUNT; i++) {
         t->rows[lease->row].names[i] = (uint16_t)grant->terms.names[i];
     }
-    map_insert(&t->leases,
-               &lease->node,
-               bytes_of(&lease->terms, sizeof(lease->terms)));
+    map_insert(&t->leases, &lease->node, key_of(&lease->terms));
     heap_node_init(&lease->end);
     if (grant->terms.end_ms != MOMENT_NEVER) {
         heap_insert(&t->ends, &lease->end, grant->terms.end_ms);
@@ -190,7 +196,7 @@ const struct grant_terms *lease_terms(const struct lease_holder *h)
 
 bool lease_is_of(const struct lease_holder *h, const struct grant *grant)
 {
-    return memcmp(&h->lease->terms, &grant->terms, sizeof(grant->terms)) == 0;
+    return bytes_equal(key_of(&h->lease->terms), key_of(&grant->terms));
 }
 
 struct bytes lease_question(const struct lease_holder *h)
@@ -283,6 +289,12 @@ void lease_settle(struct lease_table *t,
     if (lease != NULL && problem != PROBLEM_NONE) {
         end_now(t, lease, problem);
     } else if (lease != NULL) {
+        uint64_t user = terms->names[GRANT_OTHER];
+
+        if (user != 0) {
+            lease->terms.names[GRANT_OTHER] = user;
+            t->rows[lease->row].names[GRANT_OTHER] = (uint16_t)user;
+        }
         heap_remove(&t->doubts, &lease->doubt->due);
         heap_insert(&t->doubts, &lease->doubt->due, doubt_ms);
     }

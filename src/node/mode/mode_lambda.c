@@ -79,6 +79,7 @@ static struct bytes grant_of(const struct grant_cache_key *key, struct grant *g)
     (void)revocation_of_credential(rest, &token);
     grant_init(g, AUTH_AWS_LAMBDA, source, bytes_text(token.id));
     g->terms.names[GRANT_CREDENTIAL] = token.name;
+    g->terms.names[GRANT_SUBJECT] = grant_name_of_id(credentials_bearer(rest));
     g->terms.signer = key->hash;
     for (enum right right = 0; right < RIGHT_ERASE; right++) {
         if (asked == (right == RIGHT_PUBLISH ? right : RIGHT_SUBSCRIBE) &&
@@ -160,6 +161,7 @@ static enum problem read_verdict(struct modes *m,
     user = grant_user_named(g);
     if (user != NULL) {
         g->user = g->terms.source ^ hash_name(bytes_text(user));
+        g->terms.names[GRANT_OTHER] = grant_name_of_id(bytes_text(user));
     }
     claim_pattern_list(verdict.erase, RIGHT_ERASE, &g->rights);
     claim_pattern_list(verdict.recheck, RIGHT_RECHECK, &g->rights);
@@ -197,7 +199,8 @@ static void settle(struct modes *m, const struct grant *g, enum problem problem)
         rules->options.lambda_fail == AUTH_FAIL_KEEP) {
         problem = PROBLEM_NONE;
         doubt_ms = m->now->wall_ms + DOUBT_FAILED_MS;
-    } else if (problem == PROBLEM_UNAUTHORIZED) {
+    } else if (problem == PROBLEM_UNAUTHORIZED ||
+               revocation_hits(&m->revocations, &g->terms, m->now->wall_ms)) {
         problem = PROBLEM_REVOKED;
     }
     lease_settle(m->leases, &g->terms, problem, doubt_ms);
