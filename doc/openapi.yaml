@@ -1685,10 +1685,6 @@ components:
           type: array
           items: {type: string}
           description: Namespaces that have events but are no longer declared.
-        code_warnings:
-          type: array
-          items: {type: string}
-          description: Calls in handlers that do nothing, for up to 20 namespaces.
         capacity:
           type: array
           description: What fills or expires on this node, warnings first.
@@ -1747,10 +1743,6 @@ components:
           type: array
           items: {type: string}
           description: Namespaces that have events but are no longer declared.
-        code_warnings:
-          type: array
-          items: {type: string}
-          description: Calls in handlers that do nothing, for up to 20 namespaces.
     Upgrade:
       type: object
       required: [state, formats]
@@ -2093,7 +2085,7 @@ components:
         warnings:
           type: array
           items: {type: string}
-          description: Namespaces that lose events, become undeclared or have calls that do nothing.
+          description: Namespaces that lose events or become undeclared.
         outputs: {type: object, description: Empty for a plan with changes.}
     Change:
       type: object

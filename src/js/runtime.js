@@ -63,10 +63,16 @@ function settled(value) {
   return value;
 }
 
+const NOT_RETURNED = 'onSubscribe called util.notBefore() but did not return ' +
+  'the result: write `return util.notBefore(TIME)`';
+
 // JSON would turn undefined, NaN and an invalid Date into no limit. As text,
 // the node refuses them.
 function admission(value) {
-  if (!('notBefore' in Object(value)) || value.notBefore === null) return {};
+  if (!('notBefore' in Object(value))) {
+    return invocation.withholds ? { error: NOT_RETURNED } : {};
+  }
+  if (value.notBefore === null) return {};
   const time =
     value.notBefore instanceof Date ? +value.notBefore : value.notBefore;
   if (typeof time === 'object') return { notBefore: {} };

@@ -103,10 +103,19 @@ const unsupported = (owner, ...names) => Object.fromEntries(names.map((name) =>
     throw new Error(`weir does not support ${owner}.${name}`);
   }]));
 
-// Functions for GraphQL APIs, which do nothing for events. The node looks for
-// the same names in handler_code_warning(), but cannot see a computed one.
-const ignored = (...names) => Object.fromEntries(names.map((name) =>
-  [name, () => warnOnce(new Error(), `extensions.${name}() does nothing`)]));
+// Rejects the request of code that has asked for a restriction which would not
+// apply. An ordinary exception could be caught, or pass with `fail = open`.
+function refuse(text) {
+  warnOnce(new Error(), text);
+  endWith({ answer: { error: text } });
+}
+
+// Functions for GraphQL APIs. With events, they restrict nobody, even at AWS.
+const restricting = (name, advice) => ({
+  [name]: () => refuse(
+    `extensions.${name}() cannot restrict the readers of events: ${advice}`),
+});
+const USE_RECHECK = 'deny the reader in onSubscribe, and request a recheck';
 
 const util = {
   error: (message, errorType) =>
@@ -114,7 +123,10 @@ const util = {
   unauthorized: () =>
     endWith({ answer: { errorType: 'UnauthorizedException' } }),
   // 0.18.0 ignores the object, but fails on a call of this function.
-  notBefore: (notBefore) => ({ notBefore }),
+  notBefore(notBefore) {
+    invocation.withholds ||= notBefore !== null;
+    return { notBefore };
+  },
   appendError(message, errorType) {
     invocation.ctx.outErrors.push({ message: String(message), errorType });
   },
@@ -172,8 +184,13 @@ function frozen(object) {
 const library = frozen({
   util,
   runtime: { earlyReturn: (value) => endWith({ value }) },
-  extensions: ignored('evictFromApiCache', 'invalidateSubscriptions',
-    'setSubscriptionFilter', 'setSubscriptionInvalidationFilter'),
+  extensions: {
+    evictFromApiCache() {}, // weir has no such cache
+    ...restricting('setSubscriptionFilter', 'give each audience its own ' +
+      'channel, and call util.unauthorized() for other readers'),
+    ...restricting('setSubscriptionInvalidationFilter', USE_RECHECK),
+    ...restricting('invalidateSubscriptions', USE_RECHECK),
+  },
 });
 
 const console = frozen(mapValues(

@@ -384,7 +384,6 @@ static int run(const struct options *o)
 {
     CLEANUP(settings_done) struct settings usual;
     CLEANUP(worker_end) struct worker worker = {0};
-    AUTO_FREE char *warning = NULL;
     struct worker_code code;
     struct why why;
 
@@ -397,10 +396,6 @@ static int run(const struct options *o)
                     &code,
                     &why) != 0) {
         return options_fail(o, &why);
-    }
-    warning = handler_code_warning(code.text);
-    if (warning != NULL) {
-        say_line(o->command->name, "warning: the code %s", warning);
     }
     free(code.text);
     return try_code(o, &worker, &why) != 0 ? options_fail(o, &why) : 0;

@@ -329,7 +329,6 @@ static void make_code(struct settings_namespace *n, struct handler *h)
         o.timeout_ms = larger(o.timeout_ms, n->hooks[i].backend.timeout_ms);
     }
     h->code = backend_new(h->name, "code", &o);
-    h->warning = handler_code_warning(n->code);
 }
 
 static int make_source(struct compile_context *c, struct settings_namespace *n)

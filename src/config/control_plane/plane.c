@@ -329,8 +329,6 @@ static void plane_report_overruled(struct plane *p)
 /* A new catalog, and its faults. */
 static void plane_report_changed(const struct plane *p, const struct catalog *c)
 {
-    CLEANUP(texts_done) struct texts warnings = {0};
-
     logger_line(LOGGER_CATALOG_CHANGED,
                 "apis=%zu resources=%zu sum=%016" PRIx64,
                 p->config->api_count,
@@ -342,12 +340,6 @@ static void plane_report_changed(const struct plane *p, const struct catalog *c)
         if (!e->tolerated || e->of_engine) {
             report(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
         }
-    }
-    config_snapshot_warnings(p->config, SIZE_MAX, &warnings);
-    for (size_t i = 0; i < warnings.count; i++) {
-        logger_line(LOGGER_CONFIG_DOUBTFUL,
-                    "setting=code reason=\"%s\"",
-                    warnings.items[i]);
     }
     if (c->unread > 0) {
         logger_line(
@@ -618,9 +610,6 @@ static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
     w->deletes = json_value_true(json_value_find(body, "delete"));
     floors = floors_of(w);
     plane_floors_warn(&floors, &warnings);
-    if (w->validated != NULL) {
-        config_snapshot_warnings(w->validated, SIZE_MAX, &warnings);
-    }
     if (warnings.count > 0 && !out->overflowed) {
         out->len--;
         json_edit_list(out, "warnings", &warnings);

@@ -415,11 +415,7 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
                        l->address.bytes_per_s | s->user_limit.events |
                        s->user_limit.bytes | s->user_limit.bytes_per_day;
         AUTO_FREE char *name = texts_string(r->window.name_space);
-        AUTO_FREE char *warning = handler_code_warning(s->namespaces[i].code);
 
-        if (warning != NULL) {
-            warn(tell, "code", "namespace %s %s", name, warning);
-        }
         if (any == 0 && users_publish(s, &s->namespaces[i])) {
             warn(tell,
                  "user_limit",

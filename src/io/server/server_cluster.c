@@ -142,15 +142,12 @@ static void write_alone(const struct server_threads *threads)
 
 /* What `weir status` shows of the configuration: the compatibility level, the
  * state of an upgrade, undeclared namespaces that still have events,
- * warnings about handler code, and the use of each limit.
+ * and the use of each limit.
  * The text has lines only for what differs from a new cluster. */
-
-#define CODE_WARNINGS_MAX 20
 
 static void write_config(struct server_common *c, bool json, struct buffer *out)
 {
     CLEANUP(texts_done) struct texts undeclared = {0};
-    CLEANUP(texts_done) struct texts warnings = {0};
     struct config_snapshot *config;
     enum compatibility level;
 
@@ -164,14 +161,12 @@ static void write_config(struct server_common *c, bool json, struct buffer *out)
             texts_add(&undeclared, name);
         }
     }
-    config_snapshot_warnings(config, CODE_WARNINGS_MAX, &warnings);
     level = config->compatibility;
     config_snapshot_unref(config);
     if (json) {
         json_edit_text(out, "compatibility", rollout_compatibility_name(level));
         rollout_write_json(c->shared.registry, out);
         json_edit_list(out, "undeclared", &undeclared);
-        json_edit_list(out, "code_warnings", &warnings);
         return;
     }
     if (level == COMPATIBILITY_0_9) {
@@ -183,9 +178,6 @@ static void write_config(struct server_common *c, bool json, struct buffer *out)
                       "undeclared  namespace \"%s\" is not served; its events "
                       "return if you declare it again\n",
                       undeclared.items[i]);
-    }
-    for (size_t i = 0; i < warnings.count; i++) {
-        buffer_printf(out, "warning  %s\n", warnings.items[i]);
     }
 }
 

@@ -3,7 +3,6 @@
 #include "src/node/config/config_snapshot.h"
 
 #include "base/alloc.h"
-#include "base/cleanup.h"
 
 struct config_snapshot *config_snapshot_ref(struct config_snapshot *s)
 {
@@ -38,25 +37,4 @@ struct log_window *config_snapshot_windows(const struct config_snapshot *s,
         ret[(*ret_count)++] = s->unserved[i];
     }
     return ret;
-}
-
-void config_snapshot_warnings(const struct config_snapshot *s,
-                              size_t max,
-                              struct texts *list)
-{
-    for (size_t i = 0; i < s->api_count; i++) {
-        const struct namespace_table *t = s->apis[i].namespaces;
-
-        for (size_t k = 0; k < t->count && list->count < max; k++) {
-            const struct handler *h = t->items[k]->handler;
-            CLEANUP(buffer_done) struct buffer text = {.cap = 1024};
-
-            if (h != NULL && h->warning != NULL &&
-                (list->count < max / 2 ||
-                 handler_warning_restricts(bytes_text(h->warning)))) {
-                buffer_printf(&text, "namespace %s %s", h->name, h->warning);
-                texts_add(list, buffer_view(&text));
-            }
-        }
-    }
 }

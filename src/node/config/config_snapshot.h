@@ -121,10 +121,4 @@ void config_snapshot_unref(struct config_snapshot *s); /* accepts NULL */
 struct log_window *config_snapshot_windows(const struct config_snapshot *s,
                                            size_t *ret_count);
 
-/* Add a sentence for each namespace whose code has a warning, until the list
- * has `max` items. Half of them are kept for those that affect the health. */
-void config_snapshot_warnings(const struct config_snapshot *s,
-                              size_t max,
-                              struct texts *list);
-
 #endif

@@ -40,7 +40,6 @@ void handler_unref(struct handler *h)
         backend_unref(h->hooks[i].backend);
     }
     backend_unref(h->code);
-    free(h->warning);
     free(h);
 }
 
@@ -62,73 +61,4 @@ char *handler_code_use(const char *name,
     json_edit_string(&use, "code", code);
     buffer_u8(&use, '}');
     return texts_string(buffer_view(&use));
-}
-
-/* The last character of the comment or quoted string at `at`; or else `at`. */
-static const char *skip_text(const char *at)
-{
-    const char *end = at + 1;
-
-    if (*at == '/' && *end == '/') {
-        return at + strcspn(at, "\r\n") - 1;
-    }
-    if (*at == '/' && *end == '*') {
-        while (end[1] != '\0' && (end[1] != '*' || end[2] != '/')) {
-            end++;
-        }
-        return end[1] != '\0' ? end + 2 : end;
-    }
-    if (*at != '"' && *at != '\'') {
-        return at;
-    }
-    while (*end != *at && *end != '\0' && *end != '\n') {
-        end += end[0] == '\\' && end[1] != '\0' ? 2 : 1;
-    }
-    return *end == *at ? end : at;
-}
-
-/* Whether `name` is outside comments and strings, or begins a string, as a
- * computed member does. Only a parser can find the end of a regular expression
- * or a template, so all the rest of such a line counts. */
-static bool mentions(const char *code, const char *name)
-{
-    bool unsure = false;
-
-    for (const char *at = code; *at != '\0'; at++) {
-        const char *end = unsure ? at : skip_text(at);
-
-        if (strncmp(at + (*at == '"' || *at == '\''), name, strlen(name)) ==
-            0) {
-            return true;
-        }
-        unsure = *at != '\n' && (unsure || (end == at && strchr("/`\"'", *at)));
-        at = end;
-    }
-    return false;
-}
-
-char *handler_code_warning(const char *code)
-{
-    /* As in src/js/util.js. */
-    static const char *const stubs[] = {"evictFromApiCache",
-                                        "invalidateSubscriptions",
-                                        "setSubscriptionFilter",
-                                        "setSubscriptionInvalidationFilter"};
-    CLEANUP(buffer_done) struct buffer text = {.cap = 512};
-    bool possible = code != NULL && mentions(code, "extensions");
-
-    for (size_t i = 0; possible && i < sizeof(stubs) / sizeof(*stubs); i++) {
-        if (mentions(code, stubs[i])) {
-            buffer_text(&text,
-                        text.len == 0 ? "has calls that do nothing:" : ",");
-            buffer_printf(&text, " extensions.%s()", stubs[i]);
-        }
-    }
-    return text.len == 0 ? NULL : texts_string(buffer_view(&text));
-}
-
-bool handler_warning_restricts(struct bytes warning)
-{
-    return bytes_contain_text(warning, " extensions.setSubscription") ||
-           bytes_contain_text(warning, " extensions.invalidateSubscriptions");
 }

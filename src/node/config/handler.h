@@ -47,7 +47,6 @@ struct handler {
     atomic_uint refs;
     char name[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1]; /* the namespace's */
     struct backend *code; /* owned; NULL: there is none */
-    char *warning;        /* owned; from handler_code_warning() */
     struct handler_hook hooks[HANDLER_OPERATIONS];
     /* What waits for them has a bound of its own, so that a slow backend takes
      * no room from other namespaces. */
@@ -72,14 +71,5 @@ char *handler_code_use(const char *name,
                        const char *file,
                        struct bytes code,
                        bool any_syntax);
-
-/* Names the functions in `code` that do nothing, as the rest of a sentence
- * whose subject is the code; for free(). NULL: there are none. It searches the
- * text, because stored code reaches no worker before its first call. */
-char *handler_code_warning(const char *code);
-
-/* Whether a text with such a warning names a function that would have filtered
- * or ended subscriptions. Only those affect the health. */
-bool handler_warning_restricts(struct bytes warning);
 
 #endif

@@ -10,7 +10,6 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/metrics.h"
-#include "src/node/config/handler.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/capacity.h"
@@ -844,18 +843,6 @@ static void check_config(struct health *h, struct bytes stats)
             "Namespace %.*s has events, but is no longer declared. "
             "Declare it again before they expire, if you need them.",
             HEALTH_NAME(name));
-    }
-    json_value_items(&j, json_value_find(stats, "code_warnings"));
-    for (struct bytes warning; json_value_item(&j, &warning);) {
-        if (!handler_warning_restricts(warning)) {
-            continue;
-        }
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "code_ignored",
-                        (struct health_about){0},
-                        "The code of %.*s.",
-                        HEALTH_NAME(warning));
     }
     if (json_value_true(json_value_at(stats, "upgrade.level_guessed"))) {
         health_list_add(&h->list,

@@ -376,8 +376,7 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
 {
     static const unsigned bounds_ms[] = {METRICS_TIMES_MS};
     static const char *const tally[] = {"responded", "missing", NULL};
-    static const char *const shared[] = {
-        "upgrade", "undeclared", "code_warnings", NULL};
+    static const char *const shared[] = {"upgrade", "undeclared", NULL};
     CLEANUP(buffer_done) struct buffer health = {.cap = JSON_BYTES_MAX};
 
     buffer_u8(out, '{');
