@@ -11,12 +11,30 @@ import {PREFIX, RequestError, errorText, request, session}
 // One origin may serve several clusters, and none may get another's key.
 const KEY = `${PREFIX}weir-session`;
 const REASON = `${PREFIX}weir-signed-out`;
+// Each sign-out changes this value in localStorage. Clearing sessionStorage is
+// not enough: after Back, Chromium can give a page an outdated copy of it.
+const SIGN_OUT = 'weir-sign-out';
 const CLOCK_ERROR_MS = 5000;
 
 let problemText = sessionStorage.getItem(REASON) ?? '';
 let keyExpiresMs = Infinity;
+let knownSignOut = sessionStorage.getItem(SIGN_OUT) ?? lastSignOut();
 
+if (knownSignOut !== lastSignOut()) {
+    sessionStorage.clear();
+}
 sessionStorage.removeItem(REASON);
+noteSignOut();
+
+function lastSignOut() {
+    return localStorage.getItem(SIGN_OUT) ?? '';
+}
+
+// The keys that the tab keeps from now on are newer than the last sign-out.
+function noteSignOut() {
+    knownSignOut = lastSignOut();
+    sessionStorage.setItem(SIGN_OUT, knownSignOut);
+}
 
 /**
  * @param {unknown} error
@@ -46,6 +64,7 @@ async function signIn(key) {
     Object.assign(session, {key, role, clockOffsetMs: nowMs - Date.now()});
     keyExpiresMs = expiresMs || Infinity;
     sessionStorage.setItem(KEY, key);
+    noteSignOut();
     problemText = '';
 }
 
@@ -56,6 +75,7 @@ async function signIn(key) {
 function signOut(reason) {
     sessionStorage.clear();
     sessionStorage.setItem(REASON, reason);
+    localStorage.setItem(SIGN_OUT, String(Math.random()));
     location.reload();
 }
 
@@ -140,3 +160,11 @@ session.onRejected = () => signOut(`You were signed out. ${
     nodeTime() + CLOCK_ERROR_MS >= keyExpiresMs ? 'The key has expired.'
         : 'The key was revoked, or its issuer is no longer trusted.'}`);
 byId('sign-out').addEventListener('click', () => signOut(''));
+
+// Back can restore a page from before a sign-out, with its keys in memory.
+addEventListener('pageshow', () => {
+    if (knownSignOut !== lastSignOut()) {
+        document.body.replaceChildren();
+        location.reload();
+    }
+});
