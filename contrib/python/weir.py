@@ -14,6 +14,7 @@ import collections
 import contextlib
 import copy
 import dataclasses
+import difflib
 import email.utils
 import errno
 import functools
@@ -1116,6 +1117,17 @@ class _Isolation:
                          if isolated else "events are no longer delayed")
 
 
+def _check_names(owner: str, given: Iterable[str],
+                 known: Sequence[str]) -> None:
+    """A node would ignore most of the names that it does not know."""
+    for name in given:
+        if name not in known:
+            near = difflib.get_close_matches(str(name), known, 1, 0.7)
+            raise TypeError(f"{owner} has no option {name!a}; " + (
+                f"write {near[0]}" if near
+                else f"its options are {', '.join(known)}"))
+
+
 class _Subscription(_Tries):
     """Parses a subscription's streams. Each resumes where the last ended."""
 
@@ -1129,12 +1141,17 @@ class _Subscription(_Tries):
         self._searching = False  # the next stream must be on a better node
         self._searches, self._search_at = 0, math.inf
         self._channels, self._begin = begin.pop("channel", channels), begin
+        _check_names("subscribe()", begin, (
+            "after", "last", "seconds", "since", "all", "complete", "until",
+            "live", "batch", "filter", "interval_ms", "on_isolated",
+            "presence"))
         self._until, self._live, self._batch = until, bool(live), bool(batch)
         self._wants_live = self._live
         self._filter = _Filter(begin.pop("filter", None))
         self._interval_ms = _interval(begin.pop("interval_ms", None))
         self._presence = begin.pop("presence", None)
         if isinstance(self._presence, Mapping):
+            _check_names("presence", self._presence, ("id", "info"))
             self._presence = _dump({"id": os.urandom(8).hex(), **self._presence,
                                     "watch": False}).decode()
         self.member = (self._presence if isinstance(self._presence, Presence)
