@@ -3,6 +3,7 @@
 
 import {HttpChatTransport} from 'ai';
 import {Follower, NOT_AN_ANSWER, replays} from './ai_follower.js';
+import {checkOptions} from './options.js';
 
 export {publishAnswer} from './ai_backend.js';
 
@@ -26,6 +27,9 @@ export class WeirChatTransport extends HttpChatTransport {
     /** @param {import('./ai.js').TransportOptions} options */
     constructor({weir, user, namespace, ...http}) {
         super(http);
+        // The SDK has a field for each option that its version knows.
+        checkOptions('new WeirChatTransport()', http,
+            ['weir', 'user', 'namespace', ...Object.keys(this)]);
         this.#owner = {weir, user, namespace};
     }
 
@@ -39,6 +43,8 @@ export class WeirChatTransport extends HttpChatTransport {
      * @param {import('./ai.js').FollowOptions} [options]
      */
     follow(chat, options = {}) {
+        checkOptions('follow()', options,
+            ['onError', 'loadWaitMs', 'loadAgeMs']);
         const {id} = chat;
         const old = this.#followers.get(id);
 

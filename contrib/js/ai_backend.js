@@ -5,6 +5,7 @@
 import {generateId} from 'ai';
 import {HEARTBEAT_MS, StreamWriter, chatChannels, textLength}
     from './ai_stream.js';
+import {checkOptions} from './options.js';
 import {WeirError, channelSegment} from './weir.js';
 
 /**
@@ -16,6 +17,21 @@ const POLL_SECONDS = 10;
 const STOP_GRACE_MS = 5000; // for an aborted stream to save its message
 const NOT_CHUNKS = 'weir: stream() must return a stream of UI message ' +
     'chunks, as toUIMessageStream() does';
+
+/**
+ * What the user's pages get of a chat. A system message is for the model alone,
+ * so the question before it takes its place.
+ * @param {AnswerOptions['messages']} messages
+ */
+function promptOf(messages) {
+    const end = messages.map(({role}) => role !== 'system').lastIndexOf(true);
+    const last = messages[end];
+
+    // The pages would write the answer into an assistant's message.
+    return end < messages.length - 1 && last?.role !== 'user'
+        ? {previousId: last?.id}
+        : {message: last, previousId: messages[end - 1]?.id};
+}
 
 class Producer {
     id = generateId();
@@ -60,8 +76,7 @@ class Producer {
         const id = this.#continued ? await this.#claimTurn() : this.id;
 
         if (id === this.id) {
-            await prompt.write(
-                {message: messages.at(-1), previousId: messages.at(-2)?.id});
+            await prompt.write(promptOf(messages));
             await prompt.end();
             await this.#publish('answers', id);
         }
@@ -285,6 +300,9 @@ class Producer {
  * @returns {Promise<import('./ai.js').Answer>}
  */
 export async function publishAnswer(options) {
+    checkOptions('publishAnswer()', options, ['weir', 'user', 'namespace',
+        'chatId', 'messages', 'stream', 'waitUntil', 'onError', 'transport',
+        'heartbeatMs']);
     const {chatId, messages, stream, heartbeatMs = 0, waitUntil} = options;
     const channels = chatChannels(options, chatId);
 

@@ -810,6 +810,17 @@ function useStore(weir, query, initial, create) {
         [weir, ...query, weir ? null : key]);
 }
 
+/**
+ * Throws for an unknown option. A hook without a client does nothing anyway.
+ * @param {any} weir
+ * @param {string} hook
+ * @param {object | null} options
+ * @param {string[]} known
+ */
+function checkOptions(weir, hook, options, known) {
+    weir?.[Symbol.for('weir-client.checkOptions')]?.(hook, options, known);
+}
+
 /** @type {typeof import('./react.js').useConnectionState} */
 export function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
@@ -817,6 +828,8 @@ export function useConnectionState(weir) {
 
 /** @type {typeof import('./react.js').useSubscription} */
 export function useSubscription(weir, channel = null, options = {}) {
+    checkOptions(weir, 'useSubscription()', options, ['last', 'max', 'filter',
+        'initial', 'presence', 'presence.id', 'presence.info', 'onEvent']);
     const {last: wanted = PAGE_EVENTS, max = 1000, presence, onEvent} = options;
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
     const filter = useFilter(options.filter);
@@ -879,6 +892,9 @@ function useFollow(weir, channel, store, intervalMs) {
 
 /** @type {typeof import('./react.js').useLatest} */
 export function useLatest(weir, channel = null, options = {}) {
+    // latest() refuses a filter, and gives the reason.
+    checkOptions(weir, 'useLatest()', {...options, filter: undefined},
+        ['initial', 'intervalMs']);
     const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
     const store = useStore(weir, [channel, filter], options.initial,
         (page) => new LatestStore(channel, filter, page));
@@ -893,6 +909,7 @@ export function useLatest(weir, channel = null, options = {}) {
 
 /** @type {typeof import('./react.js').useStream} */
 export function useStream(weir, channel = null, options = {}) {
+    checkOptions(weir, 'useStream()', options, ['filter']);
     const filter = useFilter(options.filter);
     const store = useMemo(() => new StreamStore(channel, filter),
         [weir, channel, filter]);
@@ -906,6 +923,7 @@ export function useStream(weir, channel = null, options = {}) {
 
 /** @type {typeof import('./react.js').usePresence} */
 export function usePresence(weir, channel, member = {}) {
+    checkOptions(weir, 'usePresence()', member, ['id', 'info']);
     const {presence, error} =
         useSubscription(weir, channel, {last: 0, max: 0, presence: member});
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Types of weir.js.
+// Types of weir.js. A call fails with a TypeError if it gets an option that is
+// not listed here, unless its value is undefined.
 
 export type Json = null | boolean | number | string | Json[] |
     {[name: string]: Json};

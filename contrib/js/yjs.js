@@ -3,9 +3,10 @@
 // yjs_session.js syncs the document, and yjs_awareness.js shares the cursors.
 import {Awareness} from 'y-protocols/awareness';
 import {Doc} from 'yjs';
+import {checkOptions} from './options.js';
 import {Peers} from './yjs_awareness.js';
 import {Ledger} from './yjs_ledger.js';
-import {Session, closedError} from './yjs_session.js';
+import {Session, USER, closedError} from './yjs_session.js';
 
 /** @import {Weir, WeirError} from './weir.js' */
 /** @import {ProviderEvents, ProviderOptions, Status} from './yjs.js' */
@@ -29,6 +30,9 @@ export class WeirProvider {
     #ledger;
     #transacting = false; // a transaction's listeners have not all run
     #existed = false;
+    /** @type {string | null | undefined} The user who made the unsaved edits.
+     * It is null while that user is unknown, and undefined without edits. */
+    #author;
     #destroyed = false;
     /** @type {Status} */
     #status = 'disconnected';
@@ -47,8 +51,12 @@ export class WeirProvider {
      * @param {Doc} doc
      * @param {ProviderOptions} [options]
      */
-    constructor(weir, channel, doc, {connect = true, awareness,
-        readOnly = false, batchMs = BATCH_MS} = {}) {
+    constructor(weir, channel, doc, options = {}) {
+        checkOptions('new WeirProvider()', options,
+            ['connect', 'awareness', 'readOnly', 'batchMs']);
+        const {connect = true, awareness, readOnly = false,
+            batchMs = BATCH_MS} = options;
+
         if (typeof weir?.subscribe !== 'function') {
             throw new TypeError('weir: pass a Weir client, not a URL');
         }
@@ -73,6 +81,7 @@ export class WeirProvider {
         this.doc = doc;
         this.awareness = awareness ?? new Awareness(doc);
         this.saved = readOnly || doc.store.clients.size === 0;
+        this.#author = this.saved ? undefined : null;
         doc.on('beforeTransaction', this.#onBegin);
         doc.on('afterAllTransactions', this.#onEnd);
         doc.on('update', this.#onUpdate);
@@ -100,8 +109,8 @@ export class WeirProvider {
         };
 
         this.shouldConnect = true;
-        const session = new Session(this.#weir, this,
-            {...this.#options, existed: this.#existed}, on);
+        const session = new Session(this.#weir, this, {...this.#options,
+            existed: this.#existed, author: () => this.#findAuthor()}, on);
         const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
             {report: on.report, audience: (it) => session.setAudience(it)});
         const timer = setInterval(() => this.#audit(), AUDIT_MS);
@@ -196,10 +205,25 @@ export class WeirProvider {
     #onUpdate = (update, origin) => {
         this.#ledger?.add(update);
         if (origin !== this && !this.#options.readOnly) {
-            this.#session?.add(update);
-            this.#setSaved(false);
+            this.#addEdit(update);
         }
     };
+
+    /** @param {Uint8Array | null} update Null if its content is unknown. */
+    #addEdit(update) {
+        this.#author ??= null;
+        this.#findAuthor();
+        this.#session?.add(update);
+        this.#setSaved(false);
+    }
+
+    // Edits from before the first token belong to that token's user.
+    #findAuthor() {
+        if (this.#author === null) {
+            this.#author = Reflect.get(this.#weir, USER) ?? null;
+        }
+        return this.#author;
+    }
 
     #onBegin = () => {
         this.#transacting = true;
@@ -214,13 +238,13 @@ export class WeirProvider {
     #audit() {
         this.#transacting = false;
         if (this.#ledger?.takeMissed()) {
-            this.#session?.add(null);
-            this.#setSaved(false);
+            this.#addEdit(null);
         }
     }
 
     /** @param {boolean} saved */
     #setSaved(saved) {
+        this.#author = saved ? undefined : this.#findAuthor();
         if (this.saved !== saved) {
             this.saved = saved;
             this.#emit('saved', [saved]);

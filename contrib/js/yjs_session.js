@@ -23,6 +23,9 @@ const RETRY_MS = 500; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
 const EMPTY_MS = 2000; // a node that catches up can briefly lack every record
 
+// The client has this member, and its publish() this option (credentials.js).
+export const USER = Symbol.for('weir-client.user');
+
 export const closedError = () =>
     new WeirError('Closed', 'the provider is disconnected');
 
@@ -74,7 +77,8 @@ export class Session {
     /**
      * @param {Weir} weir
      * @param {WeirProvider} provider
-     * @param {{readOnly: boolean, batchMs: number, existed: boolean}} options
+     * @param {{readOnly: boolean, batchMs: number, existed: boolean,
+     *     author(): string | null | undefined}} options
      * @param {Listeners} on
      */
     constructor(weir, provider, options, on) {
@@ -358,11 +362,13 @@ export class Session {
      * @param {unknown} value
      */
     async #publish(name, value) {
+        const options = {rejectFailed: true, [USER]: this.#options.author()};
+
         if (this.#weir.state === 'closed') {
             throw closedError();
         }
         return this.#weir.publish(`${this.#provider.roomname}/${name}`, value,
-            {rejectFailed: true});
+            options);
     }
 
     /**

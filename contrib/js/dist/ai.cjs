@@ -824,6 +824,66 @@ class Follower {
     }
 }
 
+// Checks the names of options, for the client and all its adapters. A call that
+// ignored a misspelled option would do something else than its caller asked.
+
+function editDistance(a, b) {
+    let row = [...Array(b.length + 1).keys()];
+
+    for (let i = 0; i < a.length; i++) {
+        const above = row;
+
+        row = [i + 1];
+        for (let k = 0; k < b.length; k++) {
+            row.push(Math.min(row[k] + 1, above[k + 1] + 1,
+                above[k] + Number(a[i] !== b[k])));
+        }
+    }
+    return row[b.length];
+}
+
+function adviceFor(name, known) {
+    const plain = (text) => text.toLowerCase().replace(/^.*\.|[_-]/g, '');
+    const distances = known.map((it) => editDistance(plain(name), plain(it)));
+    const least = Math.min(...distances);
+
+    if (least > Math.min(2, name.length / 3)) {
+        return `its options are ${
+            known.filter((it) => !it.includes('.')).join(', ')}`;
+    }
+    const [outer, inner] = known[distances.indexOf(least)].split('.');
+
+    return `write ${outer}: ${inner ? `{${inner}: ...}` : '...'}`;
+}
+
+function checkOptions(call, options, known) {
+    if (!options) {
+        return;
+    }
+    if (typeof options !== 'object' || Array.isArray(options)) {
+        throw new TypeError(`weir: the options of ${call} must be an object`);
+    }
+    for (const name of Object.keys(options)) {
+        const value = options[name];
+
+        if (value !== undefined &&
+            (!known.includes(name) || name.includes('.'))) {
+            const shown = name.slice(0, 100);
+
+            throw new TypeError(`weir: ${call} has no option ${
+                JSON.stringify(shown)}; ${adviceFor(shown, known)}`);
+        }
+        if (typeof value === 'object') {
+            const members = known.filter((it) => it.startsWith(`${name}.`))
+                .map((it) => it.slice(name.length + 1));
+
+            if (members.length > 0) {
+                checkOptions(`"${name}" in ${call}`, value, members);
+            }
+        }
+    }
+}
+
 // The backend half of weir-client/ai; ai.d.ts documents it. All state is in the
 // channels of ai_stream.js, so any backend instance can serve any request.
 
@@ -831,6 +891,16 @@ const POLL_SECONDS = 10;
 const STOP_GRACE_MS = 5000; // for an aborted stream to save its message
 const NOT_CHUNKS = 'weir: stream() must return a stream of UI message ' +
     'chunks, as toUIMessageStream() does';
+
+function promptOf(messages) {
+    const end = messages.map(({role}) => role !== 'system').lastIndexOf(true);
+    const last = messages[end];
+
+    // The pages would write the answer into an assistant's message.
+    return end < messages.length - 1 && last?.role !== 'user'
+        ? {previousId: last?.id}
+        : {message: last, previousId: messages[end - 1]?.id};
+}
 
 class Producer {
     id = ai.generateId();
@@ -870,8 +940,7 @@ class Producer {
         const id = this.#continued ? await this.#claimTurn() : this.id;
 
         if (id === this.id) {
-            await prompt.write(
-                {message: messages.at(-1), previousId: messages.at(-2)?.id});
+            await prompt.write(promptOf(messages));
             await prompt.end();
             await this.#publish('answers', id);
         }
@@ -1068,6 +1137,9 @@ class Producer {
 }
 
 async function publishAnswer(options) {
+    checkOptions('publishAnswer()', options, ['weir', 'user', 'namespace',
+        'chatId', 'messages', 'stream', 'waitUntil', 'onError', 'transport',
+        'heartbeatMs']);
     const {chatId, messages, stream, heartbeatMs = 0, waitUntil} = options;
     const channels = chatChannels(options, chatId);
 
@@ -1103,6 +1175,9 @@ class WeirChatTransport extends ai.HttpChatTransport {
 
     constructor({weir, user, namespace, ...http}) {
         super(http);
+        // The SDK has a field for each option that its version knows.
+        checkOptions('new WeirChatTransport()', http,
+            ['weir', 'user', 'namespace', ...Object.keys(this)]);
         this.#owner = {weir, user, namespace};
     }
 
@@ -1112,6 +1187,8 @@ class WeirChatTransport extends ai.HttpChatTransport {
     }
 
     follow(chat, options = {}) {
+        checkOptions('follow()', options,
+            ['onError', 'loadWaitMs', 'loadAgeMs']);
         const {id} = chat;
         const old = this.#followers.get(id);
 

@@ -64,7 +64,8 @@ implements ChatTransport<M> {
 export interface AnswerOptions extends ChatOwner {
     /** Any non-empty string. */
     chatId: string;
-    /** The chat so far. The user's other pages receive the last message. */
+    /** The chat so far. The user's pages receive the last message, but never a
+     * system message. */
     messages: UIMessage[];
     /** Calls the model. The signal aborts on a stop, and when publishing has
      * failed. A stream that is still open 5 seconds later is canceled. */

@@ -590,11 +590,17 @@ function useStore(weir, query, initial, create) {
         [weir, ...query, weir ? null : key]);
 }
 
+function checkOptions(weir, hook, options, known) {
+    weir?.[Symbol.for('weir-client.checkOptions')]?.(hook, options, known);
+}
+
 function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
 }
 
 function useSubscription(weir, channel = null, options = {}) {
+    checkOptions(weir, 'useSubscription()', options, ['last', 'max', 'filter',
+        'initial', 'presence', 'presence.id', 'presence.info', 'onEvent']);
     const {last: wanted = PAGE_EVENTS, max = 1000, presence, onEvent} = options;
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
     const filter = useFilter(options.filter);
@@ -648,6 +654,9 @@ function useFollow(weir, channel, store, intervalMs) {
 }
 
 function useLatest(weir, channel = null, options = {}) {
+    // latest() refuses a filter, and gives the reason.
+    checkOptions(weir, 'useLatest()', {...options, filter: undefined},
+        ['initial', 'intervalMs']);
     const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
     const store = useStore(weir, [channel, filter], options.initial,
         (page) => new LatestStore(channel, filter, page));
@@ -661,6 +670,7 @@ function useLatest(weir, channel = null, options = {}) {
 }
 
 function useStream(weir, channel = null, options = {}) {
+    checkOptions(weir, 'useStream()', options, ['filter']);
     const filter = useFilter(options.filter);
     const store = react.useMemo(() => new StreamStore(channel, filter),
         [weir, channel, filter]);
@@ -673,6 +683,7 @@ function useStream(weir, channel = null, options = {}) {
 }
 
 function usePresence(weir, channel, member = {}) {
+    checkOptions(weir, 'usePresence()', member, ['id', 'info']);
     const {presence, error} =
         useSubscription(weir, channel, {last: 0, max: 0, presence: member});
 

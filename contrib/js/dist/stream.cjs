@@ -4,6 +4,66 @@
 
 Object.defineProperty(exports, '__esModule', { value: true });
 
+// Checks the names of options, for the client and all its adapters. A call that
+// ignored a misspelled option would do something else than its caller asked.
+
+function editDistance(a, b) {
+    let row = [...Array(b.length + 1).keys()];
+
+    for (let i = 0; i < a.length; i++) {
+        const above = row;
+
+        row = [i + 1];
+        for (let k = 0; k < b.length; k++) {
+            row.push(Math.min(row[k] + 1, above[k + 1] + 1,
+                above[k] + Number(a[i] !== b[k])));
+        }
+    }
+    return row[b.length];
+}
+
+function adviceFor(name, known) {
+    const plain = (text) => text.toLowerCase().replace(/^.*\.|[_-]/g, '');
+    const distances = known.map((it) => editDistance(plain(name), plain(it)));
+    const least = Math.min(...distances);
+
+    if (least > Math.min(2, name.length / 3)) {
+        return `its options are ${
+            known.filter((it) => !it.includes('.')).join(', ')}`;
+    }
+    const [outer, inner] = known[distances.indexOf(least)].split('.');
+
+    return `write ${outer}: ${inner ? `{${inner}: ...}` : '...'}`;
+}
+
+function checkOptions(call, options, known) {
+    if (!options) {
+        return;
+    }
+    if (typeof options !== 'object' || Array.isArray(options)) {
+        throw new TypeError(`weir: the options of ${call} must be an object`);
+    }
+    for (const name of Object.keys(options)) {
+        const value = options[name];
+
+        if (value !== undefined &&
+            (!known.includes(name) || name.includes('.'))) {
+            const shown = name.slice(0, 100);
+
+            throw new TypeError(`weir: ${call} has no option ${
+                JSON.stringify(shown)}; ${adviceFor(shown, known)}`);
+        }
+        if (typeof value === 'object') {
+            const members = known.filter((it) => it.startsWith(`${name}.`))
+                .map((it) => it.slice(name.length + 1));
+
+            if (members.length > 0) {
+                checkOptions(`"${name}" in ${call}`, value, members);
+            }
+        }
+    }
+}
+
 // A response that is no stream, and whether another try can help.
 
 // A proxy refuses the user or the request's size, and would do so again.
@@ -298,9 +358,12 @@ class WeirEventSource extends EventTarget {
     #rawName = null;
     #request;
 
-    constructor(url, {withCredentials = false, renew} = {}) {
+    constructor(url, options = {}) {
         super();
-        const options = {signal: this.#life.signal};
+        checkOptions('new WeirEventSource()', options,
+            ['withCredentials', 'renew']);
+        const {withCredentials = false, renew} = options;
+        const whileOpen = {signal: this.#life.signal};
 
         this.#request = new URL(url, globalThis.document?.baseURI);
         this.url = this.#request.href;
@@ -322,18 +385,18 @@ class WeirEventSource extends EventTarget {
         this.addEventListener('message', (event) => this.onmessage?.(event));
         this.addEventListener('error', (event) => this.onerror?.(event));
         globalThis.addEventListener?.('pagehide',
-            () => this.#visit.abort(), options);
+            () => this.#visit.abort(), whileOpen);
         globalThis.addEventListener?.('pageshow', ({persisted}) => {
             if (persisted) {
                 this.#run();
             }
-        }, options);
+        }, whileOpen);
         // The user may have logged out in another tab.
         globalThis.document?.addEventListener('visibilitychange', () => {
             if (!document.hidden) {
                 this.#checkLogin();
             }
-        }, options);
+        }, whileOpen);
         this.#run();
     }
 

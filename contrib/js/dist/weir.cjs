@@ -4,6 +4,66 @@
 
 Object.defineProperty(exports, '__esModule', { value: true });
 
+// Checks the names of options, for the client and all its adapters. A call that
+// ignored a misspelled option would do something else than its caller asked.
+
+function editDistance(a, b) {
+    let row = [...Array(b.length + 1).keys()];
+
+    for (let i = 0; i < a.length; i++) {
+        const above = row;
+
+        row = [i + 1];
+        for (let k = 0; k < b.length; k++) {
+            row.push(Math.min(row[k] + 1, above[k + 1] + 1,
+                above[k] + Number(a[i] !== b[k])));
+        }
+    }
+    return row[b.length];
+}
+
+function adviceFor(name, known) {
+    const plain = (text) => text.toLowerCase().replace(/^.*\.|[_-]/g, '');
+    const distances = known.map((it) => editDistance(plain(name), plain(it)));
+    const least = Math.min(...distances);
+
+    if (least > Math.min(2, name.length / 3)) {
+        return `its options are ${
+            known.filter((it) => !it.includes('.')).join(', ')}`;
+    }
+    const [outer, inner] = known[distances.indexOf(least)].split('.');
+
+    return `write ${outer}: ${inner ? `{${inner}: ...}` : '...'}`;
+}
+
+function checkOptions(call, options, known) {
+    if (!options) {
+        return;
+    }
+    if (typeof options !== 'object' || Array.isArray(options)) {
+        throw new TypeError(`weir: the options of ${call} must be an object`);
+    }
+    for (const name of Object.keys(options)) {
+        const value = options[name];
+
+        if (value !== undefined &&
+            (!known.includes(name) || name.includes('.'))) {
+            const shown = name.slice(0, 100);
+
+            throw new TypeError(`weir: ${call} has no option ${
+                JSON.stringify(shown)}; ${adviceFor(shown, known)}`);
+        }
+        if (typeof value === 'object') {
+            const members = known.filter((it) => it.startsWith(`${name}.`))
+                .map((it) => it.slice(name.length + 1));
+
+            if (members.length > 0) {
+                checkOptions(`"${name}" in ${call}`, value, members);
+            }
+        }
+    }
+}
+
 // The library's errors, and what it adds to the messages of a server.
 
 const EXPIRED = /^(Token|The API key) has expired/;
@@ -143,6 +203,9 @@ const JWT_BYTES_MAX = 16384;
 const AUTHORIZER_TOKEN_BYTES_MAX = 8192;
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 const KEY_TRIES = 5; // before the first connection
+// For the Yjs provider. As a member of the client, it is the user who owns new
+// publishes. As an option of publish(), it is the only user who may send it.
+const USER = Symbol.for('weir-client.user');
 
 function explainSize(error, key) {
     const token = String(key).replace(/^Bearer (?=eyJ)/, '');
@@ -718,6 +781,29 @@ function readInterval(option) {
     return ms;
 }
 
+// The options of each call in weir.d.ts, for checkOptions().
+
+const STARTS = ['after', 'last', 'seconds', 'since', 'all', 'complete'];
+
+const OPTIONS = {
+    client: ['url', 'urls', 'urlOrder', 'apiKey', 'apiKeyTimeoutMs',
+        'apiKeyTries', 'WebSocket', 'fetch', 'onState', 'onIsolated', 'onRetry',
+        'random', 'publishTimeoutMs', 'publishesMax', 'publishBytesMax',
+        'rejectFailed', 'followCells'],
+    connect: ['timeoutMs'],
+    subscribe: ['replay', ...STARTS.map((name) => `replay.${name}`), 'filter',
+        'intervalMs', 'until', 'batch', 'confirm', 'shallow', 'presence',
+        'presence.id', 'presence.info', 'onEvent', 'onGap', 'onError', 'onEnd',
+        'onLive', 'onState', 'onPresence'],
+    latest: ['initial', 'intervalMs', 'onChange', 'onLive', 'onGap', 'onError',
+        'onState'],
+    publish: ['transport', 'raw', 'idempotencyKeys', 'rejectFailed', 'end',
+        'replace'],
+    history: [...STARTS, 'before', 'limit', 'wait', 'until', 'filter',
+        'signal'],
+    recheck: ['user', 'channel'],
+};
+
 // Calls the application's listeners, and warns on the console.
 
 const WARN_MS = 60000; // between two warnings about retries of one kind
@@ -1045,15 +1131,19 @@ class LatestFlow extends Flow {
     #snapshot = new Map();
     #filled = false; // `values` has had a complete snapshot
 
-    constructor(client, channel, {filter, initial, intervalMs, onChange, onLive,
-        onGap, onError, onState}) {
+    constructor(client, channel, options) {
+        const {filter, initial, intervalMs, onChange, onLive, onGap, onError,
+            onState} = options;
+
         super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
             onState, onChange: onChange || (() => {}),
             onLive: onLive || (() => {})});
-        if (filter) {
+        if (filter !== undefined && filter !== null) {
             throw new TypeError('weir: latest() takes no filter: the map ' +
                 'would keep values that no longer match');
         }
+        checkOptions('latest()', filter === null
+            ? {...options, filter: undefined} : options, OPTIONS.latest);
         if (initial !== undefined && initial !== null) {
             this.#continueFrom(initial);
         }
@@ -1329,6 +1419,7 @@ class Http {
     }
 
     async history(channel, options) {
+        checkOptions('history()', options, OPTIONS.history);
         const {signal, filter: option, ...query} = options ?? {};
         const filter = Filter.of(option);
 
@@ -1387,6 +1478,7 @@ class Http {
         if (target?.user === undefined && target?.channel === undefined) {
             throw new TypeError('weir: pass {user}, {channel} or both');
         }
+        checkOptions('recheck()', target, OPTIONS.recheck);
         return this.request({operation: 'recheck',
             channel: target.channel ?? '*', method: 'POST',
             path: '/event/recheck', body: {...target},
@@ -1733,6 +1825,7 @@ class Publisher {
     }
 
     async publish(channel, events, options) {
+        checkOptions('publish()', options, OPTIONS.publish);
         const {transport, raw, end, replace, rejectFailed} = options ?? {};
         const idempotencyKeys = options?.idempotencyKeys ?? true;
         const http = transport === 'http';
@@ -1746,7 +1839,8 @@ class Publisher {
         const keys = idempotencyKeys === true ? texts.map(uuid)
             : idempotencyKeys || undefined;
         const body = {channel, events: texts,
-            ...keys && {idempotencyKeys: keys}, ...end && {end: true}};
+            ...keys && {idempotencyKeys: keys}, ...end && {end: true},
+            ...options?.[USER] && {[USER]: options[USER]}};
         const bytes = texts.reduce((sum, text) => sum + text.length, 0);
         const limit = this.#exceeded(bytes, http);
 
@@ -1919,7 +2013,8 @@ class PublishQueue {
         return new Promise((resolve, reject) => {
             const publish = {body, lane, replace, resolve, reject,
                 bytes: utf8Length(JSON.stringify(body)) + ENVELOPE_BYTES,
-                user: this.user, calledAt: Date.now(), failures: 0, retries: 0,
+                user: body[USER] ?? this.user,
+                calledAt: Date.now(), failures: 0, retries: 0,
                 timer: later(() => this.#timeOut(publish),
                     this.#client.options.publishTimeoutMs || Infinity)};
             const replaced = replace && lane.replaceable;
@@ -1950,7 +2045,8 @@ class PublishQueue {
             now >= this.#nextLookupAt;
         const lookup = due ? {before} : this.#lookup;
 
-        publishes.filter(({user}) => user === lookup?.before)
+        publishes.filter(({user, body}) =>
+            user === lookup?.before && !body[USER])
             .forEach((publish) => publish.lookup ??= lookup);
         if (due && lookup) {
             this.#lookup = lookup;
@@ -2759,6 +2855,7 @@ class Weir {
     };
 
     constructor(options) {
+        checkOptions('new Weir()', options, OPTIONS.client);
         const urls = options?.urls || options?.url || [];
 
         this.#urls = [urls].flat().map(baseUrl);
@@ -2818,6 +2915,15 @@ class Weir {
         return 'Weir';
     }
 
+    // react.js imports nothing of weir's, so that a page can load it alone.
+    get [Symbol.for('weir-client.checkOptions')]() {
+        return checkOptions;
+    }
+
+    get [USER]() {
+        return this.#queue.user;
+    }
+
     get state() {
         return this.#state;
     }
@@ -2845,6 +2951,7 @@ class Weir {
     }
 
     connect(options) {
+        checkOptions('connect()', options, OPTIONS.connect);
         const {timeoutMs = Infinity} = given(options);
 
         if (this.#state === 'open') {
@@ -2869,6 +2976,7 @@ class Weir {
     }
 
     subscribe(channel, options) {
+        checkOptions('subscribe()', options, OPTIONS.subscribe);
         const flow = new Flow(this, channel, options ?? {});
         const actions = {
             end: (it) => it.client.#endFlow(it, null),

@@ -8,6 +8,66 @@ var awareness = require('y-protocols/awareness');
 var Y = require('yjs');
 var weir_cjs = require('./weir.cjs');
 
+// Checks the names of options, for the client and all its adapters. A call that
+// ignored a misspelled option would do something else than its caller asked.
+
+function editDistance(a, b) {
+    let row = [...Array(b.length + 1).keys()];
+
+    for (let i = 0; i < a.length; i++) {
+        const above = row;
+
+        row = [i + 1];
+        for (let k = 0; k < b.length; k++) {
+            row.push(Math.min(row[k] + 1, above[k + 1] + 1,
+                above[k] + Number(a[i] !== b[k])));
+        }
+    }
+    return row[b.length];
+}
+
+function adviceFor(name, known) {
+    const plain = (text) => text.toLowerCase().replace(/^.*\.|[_-]/g, '');
+    const distances = known.map((it) => editDistance(plain(name), plain(it)));
+    const least = Math.min(...distances);
+
+    if (least > Math.min(2, name.length / 3)) {
+        return `its options are ${
+            known.filter((it) => !it.includes('.')).join(', ')}`;
+    }
+    const [outer, inner] = known[distances.indexOf(least)].split('.');
+
+    return `write ${outer}: ${inner ? `{${inner}: ...}` : '...'}`;
+}
+
+function checkOptions(call, options, known) {
+    if (!options) {
+        return;
+    }
+    if (typeof options !== 'object' || Array.isArray(options)) {
+        throw new TypeError(`weir: the options of ${call} must be an object`);
+    }
+    for (const name of Object.keys(options)) {
+        const value = options[name];
+
+        if (value !== undefined &&
+            (!known.includes(name) || name.includes('.'))) {
+            const shown = name.slice(0, 100);
+
+            throw new TypeError(`weir: ${call} has no option ${
+                JSON.stringify(shown)}; ${adviceFor(shown, known)}`);
+        }
+        if (typeof value === 'object') {
+            const members = known.filter((it) => it.startsWith(`${name}.`))
+                .map((it) => it.slice(name.length + 1));
+
+            if (members.length > 0) {
+                checkOptions(`"${name}" in ${call}`, value, members);
+            }
+        }
+    }
+}
+
 // Shares Yjs awareness through presence, which needs no publish permission and
 // reports departures. A state that presence cannot carry, because it is too
 // large or the channel has too many members, is published as an event instead.
@@ -825,6 +885,9 @@ const RETRY_MS = 500; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
 const EMPTY_MS = 2000; // a node that catches up can briefly lack every record
 
+// The client has this member, and its publish() this option (credentials.js).
+const USER = Symbol.for('weir-client.user');
+
 const closedError = () =>
     new weir_cjs.WeirError('Closed', 'the provider is disconnected');
 
@@ -1119,11 +1182,13 @@ class Session {
     }
 
     async #publish(name, value) {
+        const options = {rejectFailed: true, [USER]: this.#options.author()};
+
         if (this.#weir.state === 'closed') {
             throw closedError();
         }
         return this.#weir.publish(`${this.#provider.roomname}/${name}`, value,
-            {rejectFailed: true});
+            options);
     }
 
     async #retry(request) {
@@ -1210,6 +1275,7 @@ class WeirProvider {
     #ledger;
     #transacting = false; // a transaction's listeners have not all run
     #existed = false;
+    #author;
     #destroyed = false;
     #status = 'disconnected';
     #session = null;
@@ -1217,8 +1283,12 @@ class WeirProvider {
     #flushes = [];
     #listeners = [];
 
-    constructor(weir, channel, doc, {connect = true, awareness: awareness$1,
-        readOnly = false, batchMs = BATCH_MS} = {}) {
+    constructor(weir, channel, doc, options = {}) {
+        checkOptions('new WeirProvider()', options,
+            ['connect', 'awareness', 'readOnly', 'batchMs']);
+        const {connect = true, awareness: awareness$1, readOnly = false,
+            batchMs = BATCH_MS} = options;
+
         if (typeof weir?.subscribe !== 'function') {
             throw new TypeError('weir: pass a Weir client, not a URL');
         }
@@ -1243,6 +1313,7 @@ class WeirProvider {
         this.doc = doc;
         this.awareness = awareness$1 ?? new awareness.Awareness(doc);
         this.saved = readOnly || doc.store.clients.size === 0;
+        this.#author = this.saved ? undefined : null;
         doc.on('beforeTransaction', this.#onBegin);
         doc.on('afterAllTransactions', this.#onEnd);
         doc.on('update', this.#onUpdate);
@@ -1269,8 +1340,8 @@ class WeirProvider {
         };
 
         this.shouldConnect = true;
-        const session = new Session(this.#weir, this,
-            {...this.#options, existed: this.#existed}, on);
+        const session = new Session(this.#weir, this, {...this.#options,
+            existed: this.#existed, author: () => this.#findAuthor()}, on);
         const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
             {report: on.report, audience: (it) => session.setAudience(it)});
         const timer = setInterval(() => this.#audit(), AUDIT_MS);
@@ -1353,10 +1424,24 @@ class WeirProvider {
     #onUpdate = (update, origin) => {
         this.#ledger?.add(update);
         if (origin !== this && !this.#options.readOnly) {
-            this.#session?.add(update);
-            this.#setSaved(false);
+            this.#addEdit(update);
         }
     };
+
+    #addEdit(update) {
+        this.#author ??= null;
+        this.#findAuthor();
+        this.#session?.add(update);
+        this.#setSaved(false);
+    }
+
+    // Edits from before the first token belong to that token's user.
+    #findAuthor() {
+        if (this.#author === null) {
+            this.#author = Reflect.get(this.#weir, USER) ?? null;
+        }
+        return this.#author;
+    }
 
     #onBegin = () => {
         this.#transacting = true;
@@ -1371,12 +1456,12 @@ class WeirProvider {
     #audit() {
         this.#transacting = false;
         if (this.#ledger?.takeMissed()) {
-            this.#session?.add(null);
-            this.#setSaved(false);
+            this.#addEdit(null);
         }
     }
 
     #setSaved(saved) {
+        this.#author = saved ? undefined : this.#findAuthor();
         if (this.saved !== saved) {
             this.saved = saved;
             this.#emit('saved', [saved]);

@@ -8,13 +8,15 @@
 /** @import {Referral} from './routing.js' */
 /** @import {Actions} from './subscription.js' */
 /** @import {Timer} from './time.js' */
+import {checkOptions} from '../options.js';
 import {Connection} from './connection.js';
-import {Credentials, KEY_TRIES} from './credentials.js';
+import {Credentials, KEY_TRIES, USER} from './credentials.js';
 import {baseUrl, given} from './encoding.js';
 import {ApiKeyRefusedError, BUSY_ERRORS, WeirError, quote, wrap}
     from './errors.js';
 import {Flow, LatestFlow} from './flow.js';
 import {Http} from './http.js';
+import {OPTIONS} from './option_names.js';
 import {PublishQueue} from './publish_queue.js';
 import {Publisher, dropped} from './publisher.js';
 import {RENEW_TIMEOUT_MS, Renewal} from './renewal.js';
@@ -103,6 +105,7 @@ export class Weir {
 
     /** @param {api.Options} options */
     constructor(options) {
+        checkOptions('new Weir()', options, OPTIONS.client);
         const urls = options?.urls || options?.url || [];
 
         this.#urls = [urls].flat().map(baseUrl);
@@ -163,6 +166,15 @@ export class Weir {
         return 'Weir';
     }
 
+    // react.js imports nothing of weir's, so that a page can load it alone.
+    get [Symbol.for('weir-client.checkOptions')]() {
+        return checkOptions;
+    }
+
+    get [USER]() {
+        return this.#queue.user;
+    }
+
     get state() {
         return this.#state;
     }
@@ -200,6 +212,7 @@ export class Weir {
      * @param {{timeoutMs?: number}} [options]
      */
     connect(options) {
+        checkOptions('connect()', options, OPTIONS.connect);
         const {timeoutMs = Infinity} = given(options);
 
         if (this.#state === 'open') {
@@ -226,6 +239,7 @@ export class Weir {
 
     /** @type {(channel: string, options?: FlowOptions) => Subscription} */
     subscribe(channel, options) {
+        checkOptions('subscribe()', options, OPTIONS.subscribe);
         const flow = new Flow(this, channel, options ?? {});
         /** @type {Actions} */
         const actions = {

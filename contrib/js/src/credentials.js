@@ -10,6 +10,9 @@ const JWT_BYTES_MAX = 16384;
 const AUTHORIZER_TOKEN_BYTES_MAX = 8192;
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 export const KEY_TRIES = 5; // before the first connection
+// For the Yjs provider. As a member of the client, it is the user who owns new
+// publishes. As an option of publish(), it is the only user who may send it.
+export const USER = Symbol.for('weir-client.user');
 
 /**
  * Names the limit that a token exceeds, since a server only refuses it. The

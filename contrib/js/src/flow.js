@@ -5,9 +5,11 @@
 /** @import {Message} from './connection.js' */
 /** @import {Route} from './routing.js' */
 /** @import {Timer} from './time.js' */
+import {checkOptions} from '../options.js';
 import {position} from './encoding.js';
 import {WeirError} from './errors.js';
 import {Filter, readInterval} from './filter.js';
+import {OPTIONS} from './option_names.js';
 import {notify} from './reporter.js';
 
 /** @type {api.Replay} */
@@ -361,15 +363,19 @@ export class LatestFlow extends Flow {
      * @param {string} channel
      * @param {api.LatestOptions & {filter?: unknown}} options
      */
-    constructor(client, channel, {filter, initial, intervalMs, onChange, onLive,
-        onGap, onError, onState}) {
+    constructor(client, channel, options) {
+        const {filter, initial, intervalMs, onChange, onLive, onGap, onError,
+            onState} = options;
+
         super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
             onState, onChange: onChange || (() => {}),
             onLive: onLive || (() => {})});
-        if (filter) {
+        if (filter !== undefined && filter !== null) {
             throw new TypeError('weir: latest() takes no filter: the map ' +
                 'would keep values that no longer match');
         }
+        checkOptions('latest()', filter === null
+            ? {...options, filter: undefined} : options, OPTIONS.latest);
         if (initial !== undefined && initial !== null) {
             this.#continueFrom(initial);
         }

@@ -4,10 +4,12 @@
 /** @import {Context} from './client.js' */
 /** @import {PublishBody} from './publisher.js' */
 /** @import {Timer} from './time.js' */
+import {checkOptions} from '../options.js';
 import {explainSize, readToken, shown} from './credentials.js';
 import {SMALL_BYTES, position} from './encoding.js';
 import {WeirError, explain, userChanged, wrap} from './errors.js';
 import {Filter} from './filter.js';
+import {OPTIONS} from './option_names.js';
 import {Holds, readRetryAfter} from './retry_after.js';
 import {HOPS_MAX, Route, isReferral} from './routing.js';
 import {FIRST_RETRY_MS, PROBE_TIMEOUT_MS, RETRY_MS_MAX, TICK_MS,
@@ -101,6 +103,7 @@ export class Http {
      * @returns {Promise<api.HistoryPage>}
      */
     async history(channel, options) {
+        checkOptions('history()', options, OPTIONS.history);
         const {signal, filter: option, ...query} = options ?? {};
         const filter = Filter.of(option);
 
@@ -175,6 +178,7 @@ export class Http {
         if (target?.user === undefined && target?.channel === undefined) {
             throw new TypeError('weir: pass {user}, {channel} or both');
         }
+        checkOptions('recheck()', target, OPTIONS.recheck);
         return this.request({operation: 'recheck',
             channel: target.channel ?? '*', method: 'POST',
             path: '/event/recheck', body: {...target},

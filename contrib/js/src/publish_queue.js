@@ -5,7 +5,7 @@
 /** @import {Connection, Message} from './connection.js' */
 /** @import {Lookup, Publish} from './lane.js' */
 /** @import {PublishBody} from './publisher.js' */
-import {explainSize, readToken} from './credentials.js';
+import {USER, explainSize, readToken} from './credentials.js';
 import {utf8Length} from './encoding.js';
 import {BUSY_ERRORS, EXPIRED, WeirError, explain, userChanged}
     from './errors.js';
@@ -67,7 +67,8 @@ export class PublishQueue {
             /** @type {Publish} */
             const publish = {body, lane, replace, resolve, reject,
                 bytes: utf8Length(JSON.stringify(body)) + ENVELOPE_BYTES,
-                user: this.user, calledAt: Date.now(), failures: 0, retries: 0,
+                user: body[USER] ?? this.user,
+                calledAt: Date.now(), failures: 0, retries: 0,
                 timer: later(() => this.#timeOut(publish),
                     this.#client.options.publishTimeoutMs || Infinity)};
             const replaced = replace && lane.replaceable;
@@ -105,7 +106,8 @@ export class PublishQueue {
         /** @type {Lookup | undefined} */
         const lookup = due ? {before} : this.#lookup;
 
-        publishes.filter(({user}) => user === lookup?.before)
+        publishes.filter(({user, body}) =>
+            user === lookup?.before && !body[USER])
             .forEach((publish) => publish.lookup ??= lookup);
         if (due && lookup) {
             this.#lookup = lookup;

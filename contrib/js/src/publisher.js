@@ -3,15 +3,18 @@
 /** @import * as api from '../weir.js' */
 /** @import {Context} from './client.js' */
 /** @import {Http} from './http.js' */
+import {checkOptions} from '../options.js';
+import {USER} from './credentials.js';
 import {uuid} from './encoding.js';
 import {WeirError, quote} from './errors.js';
+import {OPTIONS} from './option_names.js';
 
 const PUBLISHES_WAITING_MAX = 100000;
 const HTTP_PUBLISHES_MAX = 1000; // each takes a socket
 
 /**
  * @typedef {{channel: string, events: string[], idempotencyKeys?: string[],
- *     end?: true}} PublishBody
+ *     end?: true, [USER]?: string | null}} PublishBody
  */
 
 /**
@@ -69,9 +72,10 @@ export class Publisher {
     /**
      * @param {string} channel
      * @param {unknown} events
-     * @param {api.PublishOptions} [options]
+     * @param {api.PublishOptions & {[USER]?: string | null}} [options]
      */
     async publish(channel, events, options) {
+        checkOptions('publish()', options, OPTIONS.publish);
         const {transport, raw, end, replace, rejectFailed} = options ?? {};
         const idempotencyKeys = options?.idempotencyKeys ?? true;
         const http = transport === 'http';
@@ -86,7 +90,8 @@ export class Publisher {
             : idempotencyKeys || undefined;
         /** @type {PublishBody} */
         const body = {channel, events: texts,
-            ...keys && {idempotencyKeys: keys}, ...end && {end: true}};
+            ...keys && {idempotencyKeys: keys}, ...end && {end: true},
+            ...options?.[USER] && {[USER]: options[USER]}};
         const bytes = texts.reduce((sum, text) => sum + text.length, 0);
         const limit = this.#exceeded(bytes, http);
 

@@ -215,6 +215,25 @@ const CASES = {
         ok(!call.signal.aborted);
     },
 
+    async 'a system message is not published'(world) {
+        const page = world.page();
+        const system =
+            {id: 's', role: 'system', parts: [{type: 'text', text: 'secret'}]};
+        const stream = () => new ReadableStream({start(chunks) {
+            chunks.enqueue({type: 'text-start', id: 't'});
+            chunks.enqueue({type: 'text-delta', id: 't', delta: 'a'});
+            chunks.close();
+        }});
+        const {chat} = await world.publish([...QUESTION, system], {stream});
+
+        await shows(page, 'ready', 'q|a');
+        await world.publish([...plain(page.messages), system], {stream});
+        await shows(page, 'ready', 'q|a|a');
+        const stored = JSON.stringify(await world.weir.history(`${chat}/*`));
+
+        ok(stored.includes('previousId') && !stored.includes('secret'), stored);
+    },
+
     async 'a question and a chunk can be larger than an event'(world) {
         const pages = [world.page(), world.page()];
         const large = '🎈🎈"\n語'.repeat(40000);

@@ -77,7 +77,7 @@ function browser() {
 /**
  * Mounts a hook. `first` is its first result, and `value` its latest.
  * @param {Function} hook
- * @param {any} props `weir`, `channel` and the hook's options. It has an
+ * @param {any} props `weir`, `channel` and the hook's options. A feed has an
  * `onEvent` unless `listens` is false.
  */
 async function mount(hook, props) {
@@ -85,9 +85,10 @@ async function mount(hook, props) {
     const it = {heard: [], renders: [], mounts: 0};
     /** @param {any} input */
     const Component = (input) => {
-        const {weir, channel, ...options} = input;
+        const {weir, channel, listens = hook === useSubscription, ...options} =
+            input;
         const value = hook(weir, channel, {...copy(options),
-            onEvent: options.listens === false ? undefined
+            onEvent: !listens ? undefined
                 : (/** @type {unknown} */ event) => it.heard.push(event)});
 
         useEffect(() => void it.mounts++, []);

@@ -147,8 +147,13 @@ test('an update that lacks a dependency is not lost', async () => {
 
 test('an edit outlasts publishTimeoutMs and a killed node', async () => {
     const ann = await join({client: {publishTimeoutMs: 1000}});
+    const threads = `/proc/${node.process.pid}/task`;
 
     node.process.kill('SIGSTOP');
+    // On a busy machine, some threads run on for a while after the signal.
+    await tap.until(() => fs.readdirSync(threads).every((id) =>
+        /\) T /.test(fs.readFileSync(`${threads}/${id}/stat`, 'utf8'))),
+    'the stop');
     await assert.rejects(ann.type('a'), {errorType: 'PublishTimeout'});
     await node.restart('SIGKILL');
     ann.text.insert(1, 'b');
@@ -170,6 +175,41 @@ test('a queued edit is not stored as the next user', async () => {
     await node.start();
     await ann.reports(/UserChanged/);
     assert(!ann.provider.shouldConnect && !ann.provider.saved);
+    await assertStored('');
+});
+
+test('an offline edit waits for its own user', async () => {
+    let user = 'ann';
+    const ann = await join({client: {apiKey: () => sign(user)}});
+    const login = (name) => {
+        ann.weir.close();
+        user = name;
+        ann.provider.connect();
+        return ann.provider.flush();
+    };
+
+    ann.provider.disconnect();
+    ann.text.insert(0, 'a');
+    for (const name of ['bob', 'bob', 'cy']) {
+        await assert.rejects(login(name), {errorType: 'UserChanged'});
+    }
+    await assertStored('');
+    await login('ann');
+    await login('bob'); // who may edit a saved document
+    await ann.type('b');
+    await assertStored('ab');
+});
+
+test('an edit during an outage is not stored as the next user', async () => {
+    let user = 'ann';
+    const ann = await join({client: {apiKey: () => sign(user)}});
+
+    await node.stop();
+    await tap.until(() => !ann.provider.synced, 'the disconnect');
+    ann.text.insert(0, 'a');
+    user = 'bob';
+    await node.start();
+    await ann.reports(/UserChanged/);
     await assertStored('');
 });
 

@@ -2,6 +2,7 @@
 // An EventSource for weir that keeps its cursor, renews its cookie and
 // continues after errors. It reads with fetch(), because a browser's
 // EventSource hides the status.
+import {checkOptions} from '../../options.js';
 import {Connection} from './connection.js';
 import {StatusError} from './status_error.js';
 import {
@@ -50,9 +51,12 @@ export class WeirEventSource extends EventTarget {
      * @param {string | URL} url
      * @param {{withCredentials?: boolean, renew?: string | URL}} [options]
      */
-    constructor(url, {withCredentials = false, renew} = {}) {
+    constructor(url, options = {}) {
         super();
-        const options = {signal: this.#life.signal};
+        checkOptions('new WeirEventSource()', options,
+            ['withCredentials', 'renew']);
+        const {withCredentials = false, renew} = options;
+        const whileOpen = {signal: this.#life.signal};
 
         this.#request = new URL(url, globalThis.document?.baseURI);
         this.url = this.#request.href;
@@ -74,18 +78,18 @@ export class WeirEventSource extends EventTarget {
         this.addEventListener('message', (event) => this.onmessage?.(event));
         this.addEventListener('error', (event) => this.onerror?.(event));
         globalThis.addEventListener?.('pagehide',
-            () => this.#visit.abort(), options);
+            () => this.#visit.abort(), whileOpen);
         globalThis.addEventListener?.('pageshow', ({persisted}) => {
             if (persisted) {
                 this.#run();
             }
-        }, options);
+        }, whileOpen);
         // The user may have logged out in another tab.
         globalThis.document?.addEventListener('visibilitychange', () => {
             if (!document.hidden) {
                 this.#checkLogin();
             }
-        }, options);
+        }, whileOpen);
         this.#run();
     }
 
