@@ -57,6 +57,8 @@ libnode_a_SOURCES = \
 	%D%/auth/tenant.h \
 	%D%/auth/token.c \
 	%D%/auth/token.h \
+	%D%/auth/user_keys.c \
+	%D%/auth/user_keys.h \
 	%D%/cell/cell_announce.c \
 	%D%/cell/cell_announce.h \
 	%D%/cell/cell_archive.c \

@@ -2,6 +2,7 @@
 /* What is let in to the log: events, and room for them. */
 #include "base/event/event.h"
 #include "proto/appsync/client_request.h"
+#include "src/node/auth/grant.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
@@ -19,7 +20,8 @@ struct attempt {
 
 static enum problem publish(struct attempt *a)
 {
-    struct authorization auth = {0};
+    const struct grant backend = {.terms.mode = AUTH_API_KEY};
+    struct authorization auth = {.grant = &backend};
     struct channel_name name;
 
     tap_equal(channel_name_parse(bytes_text("/default/a"), &name), 0);

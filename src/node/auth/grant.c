@@ -238,6 +238,9 @@ void grant_of_token(struct grant *g,
         g->terms.principal = hash_seeded(bytes_text(iss), g->terms.principal);
         g->user = g->terms.principal;
     }
+    g->provider = hash_seeded(bytes_text(provider->name),
+                              g->terms.issuer + provider->mode);
+    g->lacks_subject = sub == NULL;
     take_times(g, provider, token);
     permissions_of_token(provider, token->claims, &g->rights);
     if (provider->mode == AUTH_AWS_IAM) {

@@ -45,6 +45,11 @@ struct grant {
      * API key. If an authorizer names no user, each token is one. */
     uint64_t user;
 
+    /* Names a token's provider and tenant for stored data (user_keys.h). Unlike
+     * the source, it survives a change of the settings. 0 in other modes. */
+    uint64_t provider;
+    bool lacks_subject; /* it is a JWT without `sub` */
+
     uint64_t begin_ms;
     uint64_t issued_ms;     /* of the credential; 0: unknown */
     const char *end_reason; /* a constant, if not its own expiry ends it */

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/inlining.h"
 #include "src/node/auth/grant_user.h"
+#include "src/node/auth/user_keys.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
@@ -207,8 +208,9 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
                                        uint64_t bytes)
 {
     const struct shard_options *o = &shard->options;
-    const struct bytes *keys = msg->idempotency.keys;
     struct limiter_cost cost = limit_quota(auth);
+    const struct bytes *keys;
+    struct user_keys room;
     struct vector_entry name;
 
     cost.amount = bytes + msg->event_count * (USAGE_RECORD_BYTES + channel.len);
@@ -217,6 +219,7 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
         cost.amount <= cost.per_s) {
         return false;
     }
+    keys = user_keys_of(auth->grant, msg, &room)->keys;
     for (size_t i = 0; i < msg->idempotency.count; i++) {
         if (o->lookup.find_key(o->lookup.context, channel, keys[i], &name)) {
             cost.amount -=

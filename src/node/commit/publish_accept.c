@@ -68,18 +68,16 @@ static struct publish *publish_for(struct publish_accept *accept,
 }
 
 enum problem publish_accept_make(struct publish_accept *accept,
-                                 struct moment now,
-
                                  const struct channel_name *name,
                                  const struct namespace_rules *rules,
                                  const struct client_msg *msg,
+                                 const struct idempotency *keys,
                                  struct publish **ret)
 {
     struct publish *p = publish_for(accept, msg);
     uint8_t identifier[16] = {0};
 
     check(msg->event_count > 0 && msg->event_count <= CLIENT_MSG_EVENTS_MOST);
-    p->taken_ms = now.mono_ms;
     p->metrics_slot = namespace_metrics_slot(accept->options->metrics, rules);
     p->copies = namespace_copies(rules);
     p->early = rules->durability == NAMESPACE_MEMORY;
@@ -91,8 +89,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
     }
     for (size_t i = 0; i < msg->event_count; i++) {
         enum problem problem = client_msg_problem_at(msg, i);
-        struct bytes key = i < msg->idempotency.count ? msg->idempotency.keys[i]
-                                                      : bytes_of(NULL, 0);
+        struct bytes key = i < keys->count ? keys->keys[i] : bytes_of(NULL, 0);
 
         if (problem != PROBLEM_NONE) {
             splitmix_uuid(&accept->random, identifier);
@@ -113,8 +110,6 @@ enum problem publish_accept_make(struct publish_accept *accept,
     }
     if (msg->end) {
         publish_mark_end(p);
-    } else {
-        p->end_dropped = msg->end_ignored;
     }
     *ret = p;
     return PROBLEM_NONE;
@@ -304,9 +299,11 @@ enum problem publish_accept_own(struct publish_accept *accept,
     struct publish *p = NULL;
     enum problem problem =
         rules == NULL ? PROBLEM_NAMESPACE_UNKNOWN
-                      : publish_accept_make(accept, now, name, rules, msg, &p);
+                      : publish_accept_make(
+                            accept, name, rules, msg, &msg->idempotency, &p);
 
     if (problem == PROBLEM_NONE) {
+        p->taken_ms = now.mono_ms;
         p->done = done;
         p->owner = owner;
         problem = publish_accept_queue(accept, p);

@@ -37,13 +37,14 @@ void publish_accept_free(struct publish_accept *accept);
 /* Make a publish, as yet of no client, of a message's events, all that the
  * message points to being copied; `rules` are those of its namespace. An event
  * that is too large fails by itself, within the answer; one that is not JSON
- * fails them all, at once, and so do more bytes than five events may have. */
+ * fails them all, at once, and so do more bytes than five events may have. The
+ * events are stored with `keys`, in place of the message's. The caller sets
+ * `taken_ms`. */
 enum problem publish_accept_make(struct publish_accept *accept,
-                                 struct moment now,
-
                                  const struct channel_name *name,
                                  const struct namespace_rules *rules,
                                  const struct client_msg *msg,
+                                 const struct idempotency *keys,
                                  struct publish **ret);
 
 /* Take it over, for the log: the answer comes later, as this publish. With a

@@ -10,6 +10,7 @@
 #include "proto/json/json_edit.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_user.h"
+#include "src/node/auth/user_keys.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
@@ -387,13 +388,16 @@ static inline enum problem submit(struct client *client,
     struct shard *shard = client->shard;
     const struct namespace_rules *rules = auth->rules;
     struct publish *p = NULL;
+    struct user_keys room;
+    const struct idempotency *keys = user_keys_of(auth->grant, msg, &room);
     enum problem problem =
-        publish_accept_make(shard->publishes, shard->now, name, rules, msg, &p);
+        publish_accept_make(shard->publishes, name, rules, msg, keys, &p);
     size_t stored;
 
     if (problem != PROBLEM_NONE) {
         return problem;
     }
+    p->taken_ms = shard->now.mono_ms;
     p->client_id = client->id;
     if (rules->user_limit.bytes_per_day > 0) {
         p->quota = limit_quota(auth);
