@@ -173,8 +173,7 @@ channels:
               description: With cursors, send `progress` on a quiet channel.
             shallow:
               type: boolean
-              description: With cursors and `keep = latest`, the wildcard
-                matches only one segment.
+              description: The wildcard matches only one segment.
             filter:
               type: object
               maxProperties: 8
@@ -211,8 +210,8 @@ channels:
           properties:
             type: {const: subscribe_success}
             filter:
-              type: boolean
-              description: Whether the node applies the filter, if one was sent.
+              const: true
+              description: The node applies the filter that was sent.
             intervalMs:
               type: integer
               description: The interval that applies, if one was asked for.

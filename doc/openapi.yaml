@@ -11,7 +11,8 @@ info:
     not know. A field that ends in `_ms` is a duration or a Unix time in
     milliseconds. HEAD, OPTIONS and conditional requests follow RFC 9110.
     Responses carry `Cache-Control: no-store`, and with CORS `Vary: origin`.
-    A boolean in a query can also be `1` or `0`.
+    A boolean in a query can also be `1` or `0`. The operations for events
+    respond with 400 to an option that is misspelled or has an unusable value.
 
     An operation that erases, revokes, closes, skips, deletes or forgets
     responds with 400 if a field is misspelled, has two values or is in the
@@ -63,7 +64,8 @@ paths:
         - name: channel
           in: query
           description: The channel of a raw publish, NDJSON lines or
-            CloudEvents. Only a raw publish can have several.
+            CloudEvents. Only a raw publish can have several. The body cannot
+            publish to another channel.
           schema:
             type: array
             maxItems: 1000
@@ -348,7 +350,8 @@ paths:
       tags: [events]
       summary: Exchange a credential for a stream token
       description: The token has the credential's subscribe permissions, and
-        opens event streams on any node. An open one outlives it.
+        opens event streams on any node. An open one outlives it. A query is
+        refused, except for the parameters of cache busters and proxies.
       requestBody:
         content:
           application/json:

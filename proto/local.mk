@@ -23,6 +23,8 @@ libproto_a_SOURCES = \
 	%D%/appsync/filter.h \
 	%D%/appsync/idempotency.c \
 	%D%/appsync/idempotency.h \
+	%D%/appsync/option_name.c \
+	%D%/appsync/option_name.h \
 	%D%/appsync/problem.c \
 	%D%/appsync/problem.h \
 	%D%/appsync/query.c \

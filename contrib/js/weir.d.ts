@@ -197,7 +197,7 @@ export interface SubscribeOptions<T = any, M = Meta, I = Json> {
      * this subscription receives. That is the default with `presence` or
      * `onPresence` but no `onEvent`, so pass true to iterate over those. */
     confirm?: boolean;
-    /** With `keep = latest`, the wildcard matches only one segment. */
+    /** The wildcard matches only one segment. */
     shallow?: boolean;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: I};

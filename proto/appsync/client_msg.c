@@ -6,9 +6,12 @@
 #include "base/byte_block.h"
 #include "base/check.h"
 #include "base/inlining.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
+#include "proto/appsync/option_name.h"
 #include "proto/json/json.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum member {
@@ -38,10 +41,15 @@ enum member {
 };
 
 #define MEMBERS_OF_FRAME (~0U)
-#define MEMBERS_OF_STREAMS                                               \
-    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH |            \
-     MEMBER_PROGRESS | MEMBER_CONFIRM | MEMBER_SHALLOW | MEMBER_FILTER | \
-     MEMBER_INTERVAL)
+
+/* The options of each type. Typed clients send null for one that is not set. */
+#define OPTIONS_OF_INIT (MEMBER_PACE | MEMBER_WINDOW | MEMBER_FAILOVER)
+#define OPTIONS_OF_PUBLISH (MEMBER_END | MEMBER_CHAIN)
+#define OPTIONS_OF_SUBSCRIBE                                       \
+    (MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | MEMBER_PROGRESS | \
+     MEMBER_CONFIRM | MEMBER_SHALLOW | MEMBER_FILTER | MEMBER_INTERVAL)
+#define OPTIONS (OPTIONS_OF_INIT | OPTIONS_OF_PUBLISH | OPTIONS_OF_SUBSCRIBE)
+
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -84,6 +92,42 @@ static const struct {
     {BYTES_LITERAL("ka"), CLIENT_MSG_KA},
 };
 
+/* Only so many unknown members are searched for near misses. */
+#define UNKNOWN_MAX 16
+
+#define IN_REPLAY "put it into the object 'replay'"
+#define ONLY_HISTORY "only history (GET /event) has it"
+
+static const struct option_name init_names[] = {
+    {"pace", NULL}, {"window", NULL}, {"failover", NULL}, {0}};
+
+static const struct option_name publish_names[] = {
+    {"idempotencyKeys", NULL}, {"end", NULL}, {"chain", NULL}, {0}};
+
+static const struct option_name subscribe_names[] = {
+    {"channel", NULL},
+    {"replay", NULL},
+    {"cursor", NULL},
+    {"presence", NULL},
+    {"live", NULL},
+    {"until", NULL},
+    {"batch", NULL},
+    {"progress", NULL},
+    {"confirm", NULL},
+    {"shallow", NULL},
+    {"filter", NULL},
+    {"intervalMs", NULL},
+    {"after", IN_REPLAY},
+    {"last", IN_REPLAY},
+    {"seconds", IN_REPLAY},
+    {"since", IN_REPLAY},
+    {"all", IN_REPLAY},
+    {"complete", IN_REPLAY},
+    {"lastEventId", "pass a cursor as 'after' in the object 'replay'"},
+    {"before", ONLY_HISTORY},
+    {"limit", ONLY_HISTORY},
+    {0}};
+
 /* One reading. The sets hold bits of enum member. */
 struct msg_reading {
     struct json *json;
@@ -96,6 +140,8 @@ struct msg_reading {
     bool repeated;
     bool event_not_string;
     enum problem replay; /* what is wrong with it */
+    size_t unknown_count;
+    struct bytes *unknown; /* their names; it has room for UNKNOWN_MAX */
 };
 
 /* The two loops below are unrolled, so that each comparison is with a constant
@@ -204,39 +250,19 @@ static void take_string(struct msg_reading *r,
         r->msg->type = type_of(text);
     } else if (member == MEMBER_CHANNEL) {
         r->msg->channel = text;
+    } else if (member == MEMBER_UNTIL) {
+        r->msg->options.until_end = bytes_equal_text(text, "end");
+        r->mistyped |= r->msg->options.until_end ? 0 : member;
     } else if (is_id(text)) {
         r->msg->id = text;
     }
-}
-
-/* Applications had members of their own with these names before weir gave them
- * a meaning, so a value that weir does not define is skipped. */
-static bool is_foreign(struct msg_reading *r,
-                       enum member member,
-                       const struct json_token *value)
-{
-    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW | MEMBER_CHAIN |
-                   MEMBER_FAILOVER)) == 0) {
-        return false;
-    }
-    r->msg->end_ignored |= member == MEMBER_END && value->type == JSON_STRING &&
-                           json_equal_text(*value, "true");
-    if (member == MEMBER_CHAIN || member == MEMBER_INTERVAL) {
-        return value->type != JSON_NUMBER;
-    }
-    if (member == MEMBER_FILTER) {
-        return value->type == JSON_NULL;
-    }
-    return member == MEMBER_UNTIL
-               ? value->type != JSON_STRING || !json_equal_text(*value, "end")
-               : value->type != JSON_TRUE && value->type != JSON_FALSE;
 }
 
 /* The member's value, as it was written. */
 static struct bytes take_text(struct msg_reading *r, const struct json_pair *m)
 {
     (void)json_skip(r->json, m->value);
-    return json_since(r->json, m->mark);
+    return plain_text_trim(json_since(r->json, m->mark));
 }
 
 static void take_value(struct msg_reading *r,
@@ -254,10 +280,10 @@ static void take_value(struct msg_reading *r,
         r->msg->presence = take_text(r, m);
         break;
     case MEMBER_FILTER:
-        (void)replay_request_take_filter(take_text(r, m), &r->msg->options);
+        r->msg->options.filter = take_text(r, m);
         break;
     case MEMBER_INTERVAL:
-        replay_request_take_interval(m->value.raw, &r->msg->options);
+        replay_request_take_interval(take_text(r, m), &r->msg->options);
         break;
     case MEMBER_REPLAY:
         r->replay =
@@ -276,7 +302,8 @@ static void take_value(struct msg_reading *r,
         r->msg->failover = take_flag(r, member, m->value);
         break;
     case MEMBER_CHAIN:
-        (void)text_decimal(m->value.raw, &r->msg->chain);
+        r->mistyped |=
+            text_decimal(take_text(r, m), &r->msg->chain) ? 0 : member;
         break;
     case MEMBER_END:
         r->msg->end = take_flag(r, member, m->value);
@@ -297,13 +324,11 @@ static void take_value(struct msg_reading *r,
     case MEMBER_CONFIRM:
         r->msg->options.observes = !take_flag(r, member, m->value);
         break;
-    case MEMBER_UNTIL:
-        r->msg->options.until_end = true;
-        break;
     case MEMBER_KEYS:
         (void)idempotency_read(
             r->json, m->value, r->scratch, &r->msg->idempotency);
         break;
+    case MEMBER_UNTIL:
     case MEMBER_TYPE:
     case MEMBER_ID:
     case MEMBER_CHANNEL:
@@ -316,9 +341,15 @@ static void take_value(struct msg_reading *r,
 
 static void take_member(struct msg_reading *r, const struct json_pair *m)
 {
-    enum member member = member_of(json_text(m->name, r->scratch));
-    bool wanted = (member & r->wanted) && !is_foreign(r, member, &m->value);
+    struct bytes name = json_text(m->name, r->scratch);
+    enum member member = member_of(name);
+    bool is_null = m->value.type == JSON_NULL;
+    bool wanted = (member & r->wanted) && !(is_null && (member & OPTIONS));
 
+    if (member == MEMBER_UNKNOWN && !is_null &&
+        r->unknown_count < UNKNOWN_MAX) {
+        r->unknown[r->unknown_count++] = name;
+    }
     if (!wanted || (member & r->seen) != 0) {
         r->repeated |= wanted;
         (void)json_skip(r->json, m->value);
@@ -367,6 +398,36 @@ static enum problem read_object(struct msg_reading *r,
     return r->repeated ? PROBLEM_MESSAGE_MALFORMED : PROBLEM_NONE;
 }
 
+/* `options` are the members of the message's type, and `names` their names. */
+static enum problem judge_options(const struct msg_reading *r,
+                                  unsigned options,
+                                  const struct option_name *names)
+{
+    struct problem_words *words = &r->msg->words;
+    unsigned wrong = r->mistyped & options;
+
+    for (size_t i = 0; wrong != 0; i++) {
+        if ((members[i].member & wrong) != 0) {
+            *words = (struct problem_words){0};
+            (void)snprintf(
+                words->message,
+                sizeof(words->message),
+                "%s must be %s",
+                (const char *)members[i].name.data,
+                members[i].member == MEMBER_UNTIL   ? "the string 'end'"
+                : members[i].member == MEMBER_CHAIN ? "a whole number"
+                                                    : "true or false");
+            return PROBLEM_OPTION;
+        }
+    }
+    for (size_t i = 0; i < r->unknown_count; i++) {
+        if (option_name_is_wrong(r->unknown[i], names, words)) {
+            return PROBLEM_OPTION;
+        }
+    }
+    return PROBLEM_NONE;
+}
+
 static enum problem judge_events(const struct msg_reading *r)
 {
     if ((r->mistyped & MEMBER_EVENTS) != 0) {
@@ -384,7 +445,9 @@ static enum problem judge_events(const struct msg_reading *r)
         r->msg->idempotency.count != r->msg->event_count) {
         return PROBLEM_KEYS_MALFORMED;
     }
-    return r->event_not_string ? PROBLEM_EVENT_NOT_STRING : PROBLEM_NONE;
+    return r->event_not_string
+               ? PROBLEM_EVENT_NOT_STRING
+               : judge_options(r, OPTIONS_OF_PUBLISH, publish_names);
 }
 
 /* Whether all of `needed` came and could be used. */
@@ -420,7 +483,9 @@ static enum problem judge_replay(const struct msg_reading *r)
         return PROBLEM_REPLAY_MALFORMED;
     }
     r->msg->cursors |= r->msg->options.until_end || r->msg->options.batch;
-    return r->replay;
+    return r->replay != PROBLEM_NONE
+               ? r->replay
+               : judge_options(r, OPTIONS_OF_SUBSCRIBE, subscribe_names);
 }
 
 static enum problem judge_frame(const struct msg_reading *r)
@@ -432,6 +497,8 @@ static enum problem judge_frame(const struct msg_reading *r)
     }
     switch (r->msg->type) {
     case CLIENT_MSG_CONNECTION_INIT:
+        problem = judge_options(r, OPTIONS_OF_INIT, init_names);
+        break;
     case CLIENT_MSG_KA:
         break;
     case CLIENT_MSG_UNSUBSCRIBE:
@@ -462,12 +529,14 @@ enum problem client_msg_parse(struct bytes text,
                               struct client_msg *ret)
 {
     struct json json;
+    struct bytes unknown[UNKNOWN_MAX];
     struct msg_reading r = {
         .json = &json,
         .scratch = scratch,
         .msg = ret,
         .events_max = events_max,
         .wanted = MEMBERS_OF_FRAME,
+        .unknown = unknown,
     };
     enum problem problem = read_object(&r, text, true);
 
@@ -480,12 +549,14 @@ enum problem client_msg_parse_publish(struct bytes body,
                                       struct client_msg *ret)
 {
     struct json json;
+    struct bytes unknown[UNKNOWN_MAX];
     struct msg_reading r = {
         .json = &json,
         .scratch = scratch,
         .msg = ret,
         .events_max = events_max,
         .wanted = MEMBERS_OF_BODY,
+        .unknown = unknown,
     };
     enum problem problem = read_object(&r, body, false);
 

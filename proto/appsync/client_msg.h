@@ -35,7 +35,6 @@ struct client_msg {
     struct bytes presence; /* of a subscribe: JSON; len 0: none */
     bool cursors;          /* of a subscribe: with them, please */
     bool end;              /* of a publish: its last event ends the stream */
-    bool end_ignored;      /* it has "end":"true", which is not a boolean */
     bool ends_later;       /* of an NDJSON line: its request has end=true */
     struct reader_options options; /* of a subscribe */
     bool pace;     /* of a connection_init: slow me down, rather than refuse */
@@ -47,6 +46,8 @@ struct client_msg {
     /* What follows is mostly room, which is not cleared for each message. */
     struct bytes events[CLIENT_MSG_EVENTS_MOST]; /* unescaped JSON texts */
     struct idempotency idempotency; /* none, or a key for each event */
+
+    struct problem_words words; /* set only with PROBLEM_OPTION */
 
     struct replay_request replay; /* of a subscribe */
 };
@@ -62,10 +63,10 @@ void client_msg_clear(struct client_msg *msg);
  * answer can name them. Views point into `text` or `scratch`, which is cleared
  * first and whose cap must be at least the length of `text`
  * (PROBLEM_BODY_TOO_LARGE otherwise). Members may come in any order. Unknown
- * ones are skipped (aws-amplify sends `payload`); known ones given twice are
- * refused. What a message of its type does not need is not judged, and
- * `authorization` may be absent. Events are checked to be strings, not to be
- * JSON: see client_msg_event_problem(). */
+ * ones are skipped (aws-amplify sends `payload`), except for near misses
+ * (option_name.h); known ones given twice are refused. What a message of its
+ * type does not need is not judged, and `authorization` may be absent. Events
+ * are checked to be strings, not to be JSON: see client_msg_event_problem(). */
 enum problem client_msg_parse(struct bytes text,
                               size_t events_max,
                               struct buffer *scratch,

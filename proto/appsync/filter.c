@@ -378,6 +378,19 @@ static void keep_text(struct filter *f, struct bytes text)
     f->text_len = (uint16_t)(len < text.len ? len + 3 : len);
 }
 
+static const char *encoding_mistake(struct bytes text)
+{
+    if (bytes_starts_with(text, bytes_text("\""))) {
+        return ", not a string: do not stringify it again";
+    }
+    if (bytes_starts_with(text, bytes_text("%"))) {
+        return ", but it is percent-encoded twice";
+    }
+    return bytes_starts_with(text, bytes_text("[object "))
+               ? ": encode it with JSON.stringify()"
+               : "";
+}
+
 struct filter *filter_new(struct bytes text,
                           uint64_t seed,
                           struct problem_words *ret_words)
@@ -391,7 +404,8 @@ struct filter *filter_new(struct bytes text,
     if (!json_valid(text) || !json_value_open(&j, text, JSON_OBJECT_BEGIN)) {
         (void)snprintf(message,
                        sizeof(ret_words->message),
-                       "The filter must be exactly one valid JSON object");
+                       "The filter must be exactly one valid JSON object%s",
+                       encoding_mistake(text));
         return NULL;
     }
     f->seed = seed;

@@ -152,6 +152,9 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_BEFORE_MALFORMED] =
         BAD("before can be given once, and not with after, last, seconds, "
             "since, all, until or wait: limit sets the size of its page"),
+    [PROBLEM_HISTORY_EVENT_ID] =
+        BAD("History does not read Last-Event-ID: pass the cursor as after, "
+            "or use /event/stream"),
     [PROBLEM_BEFORE_BEHIND] = UNAVAILABLE(
         "This node does not have all events before the cursor yet: try "
         "again, or ask another node"),
@@ -160,6 +163,7 @@ static const struct problem_row table[PROBLEM_COUNT] = {
             "to 60), until, batch, filter (a JSON object) and one of after, "
             "before, last, seconds, since and all, each at most once. To "
             "publish, use POST"),
+    [PROBLEM_OPTION] = BAD("An option has a wrong name or type"),
     [PROBLEM_TOKEN_MALFORMED] =
         BAD("The body of a token request must be empty or {\"seconds\":N}, "
             "with N from 1 to 3600"),
@@ -235,6 +239,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
             "allows: send fewer"),
     [PROBLEM_RAW_MALFORMED] = BAD("A raw publish needs channel=NAME in its "
                                   "query, for each of 1 to 1000 channels"),
+    [PROBLEM_RAW_AMBIGUOUS] =
+        BAD("The query names a channel, and the body has events for another "
+            "channel or with other members. Add raw=true to publish the body "
+            "as one event, or remove the channel from the query"),
     [PROBLEM_RAW_NOT_JSON] =
         BAD("The body is not valid JSON: send one value, with double quotes "
             "around names and strings. Plain text needs raw=true and a text/* "

@@ -70,6 +70,7 @@ enum problem {
     PROBLEM_RAW_STREAM,
     PROBLEM_BEFORE_MALFORMED,
     PROBLEM_BEFORE_BEHIND,
+    PROBLEM_HISTORY_EVENT_ID,
     PROBLEM_CURSOR_MALFORMED,
     PROBLEM_CURSOR_UNKNOWN, /* foreign, or from the future */
     PROBLEM_CURSOR_UNDECIDED,
@@ -80,6 +81,7 @@ enum problem {
     PROBLEM_KEEP_MIXED,     /* channels of values and of other namespaces */
     PROBLEM_KEEP_BEFORE,    /* values cannot be read backwards */
     PROBLEM_QUERY_MALFORMED,
+    PROBLEM_OPTION,          /* a wrong name or type; words name the cause */
     PROBLEM_TOKEN_MALFORMED, /* what a token is asked for with */
     PROBLEM_SUBPROTOCOL,     /* aws-appsync-event-ws was not offered */
     PROBLEM_MEMBER_UNKNOWN,  /* of the cluster */
@@ -104,6 +106,7 @@ enum problem {
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
     PROBLEM_RAW_MALFORMED,
     PROBLEM_RAW_NOT_JSON,
+    PROBLEM_RAW_AMBIGUOUS, /* the query and the body both describe a publish */
     PROBLEM_RAW_ENCODING,
     PROBLEM_CHANNEL_MISSING, /* in the body of an HTTP publish */
     PROBLEM_CLOUDEVENT,

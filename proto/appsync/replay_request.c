@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/query.h"
-#include "proto/json/json_value.h"
 
 static const struct {
     const char *name;
@@ -130,18 +129,6 @@ void replay_request_take_interval(struct bytes number,
     }
 }
 
-bool replay_request_take_filter(struct bytes value, struct reader_options *ret)
-{
-    bool meant = json_value_type(value) == JSON_OBJECT_BEGIN;
-
-    if (meant) {
-        /* Two objects in a row are no JSON, so a second one is refused. */
-        ret->filter = ret->filter.len == 0 ? value : bytes_text("{}{}");
-    }
-    ret->filter_ignored |= !meant;
-    return meant;
-}
-
 bool replay_request_take_option(struct bytes name,
                                 struct bytes value,
                                 struct reader_options *ret,
@@ -160,8 +147,11 @@ bool replay_request_take_option(struct bytes name,
     } else if (bytes_equal_text(name, "until")) {
         good = bytes_equal_text(value, "end");
         ret->until_end |= good;
-    } else if (bytes_equal_text(name, "filter") &&
-               replay_request_take_filter(value, ret)) {
+    } else if (bytes_equal_text(name, "filter")) {
+        /* Two objects in a row are no JSON, so filter_new() refuses a second
+         * filter, and an empty one does not pass for none. */
+        ret->filter =
+            ret->filter.len == 0 && value.len > 0 ? value : bytes_text("{}{}");
         good = true;
     } else {
         return false;

@@ -37,9 +37,8 @@ struct reader_options {
     bool progress;  /* newer cursors while its channels are quiet */
     bool declines_progress; /* so that a filter does not imply it */
     bool observes;     /* "confirm":false: its pongs confirm nothing to sinks */
-    bool shallow;      /* a wildcard of values stands for one segment */
+    bool shallow;      /* its wildcard stands for one segment */
     bool has_interval; /* it has sent intervalMs */
-    bool filter_ignored;  /* see replay_request_take_filter() */
     uint64_t interval_ms; /* that number; UINT64_MAX: it is not a whole one */
     struct bytes filter;  /* filter.h; not yet checked. len 0: none */
 };
@@ -63,13 +62,6 @@ bool replay_request_take(struct bytes name,
 /* Take the text of a number as intervalMs. */
 void replay_request_take_interval(struct bytes number,
                                   struct reader_options *ret);
-
-/* Take the value of `filter`, and return whether it is meant for weir.
- *
- * Applications have used that name for their own purposes, so only a value that
- * begins with a brace is taken. Any other is reported as ignored, even an
- * object in a string, because a refusal would end a program that works. */
-bool replay_request_take_filter(struct bytes value, struct reader_options *ret);
 
 /* As replay_request_take(), for live, until, batch and filter. */
 bool replay_request_take_option(struct bytes name,

@@ -280,8 +280,8 @@ libnode_a_SOURCES = \
 	%D%/http/history.h \
 	%D%/http/http_answer.c \
 	%D%/http/http_answer.h \
-	%D%/http/http_hints.c \
-	%D%/http/http_hints.h \
+	%D%/http/http_parameters.c \
+	%D%/http/http_parameters.h \
 	%D%/http/http_parser.c \
 	%D%/http/http_parser.h \
 	%D%/http/http_query.c \

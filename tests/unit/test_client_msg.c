@@ -149,6 +149,27 @@ TAP_CASE(client_msg_skips_members_that_it_does_not_know)
     tap_equal(msg.type, CLIENT_MSG_SUBSCRIBE);
 }
 
+TAP_CASE(client_msg_names_an_option_that_is_misspelled_or_mistyped)
+{
+    tap_equal(parse("{\"type\":\"subscribe\",\"id\":\"s\",\"channel\":\"/a\","
+                    "\"Filter\":{}}"),
+              PROBLEM_OPTION);
+    tap_equal_text(bytes_text(msg.words.message),
+                   "Unknown option; did you mean 'filter'?");
+    tap_equal(parse_body("{\"channel\":\"/a\",\"events\":[\"1\"],\"end\":1}"),
+              PROBLEM_OPTION);
+    tap_equal_text(bytes_text(msg.words.message), "end must be true or false");
+}
+
+TAP_CASE(client_msg_reads_numbers_after_white_space)
+{
+    tap_equal(parse("{\"type\":\"publish\",\"id\":\"p\",\"channel\":\"/a\","
+                    "\"events\":[\"1\"],\"chain\" : 7,\"intervalMs\":\n5}"),
+              PROBLEM_NONE);
+    tap_equal(msg.chain, 7);
+    tap_equal(msg.options.interval_ms, 5);
+}
+
 TAP_CASE(client_msg_says_where_a_subscription_begins)
 {
     tap_equal(parse("{\"type\":\"subscribe\",\"id\":\"s\","

@@ -685,9 +685,9 @@ class Connection {
     }
 }
 
-// The options `filter` and `intervalMs`. A server ignores one of the wrong
-// type, and a node up to 0.19.0 ignores both. So the client checks them, and
-// can apply a filter as a node does (proto/appsync/filter.h).
+// The options `filter` and `intervalMs`. A node up to 0.19.0 ignores both. So
+// the client checks them, and can apply a filter as a node does
+// (proto/appsync/filter.h).
 
 const CONDITIONS_MAX = 8;
 const VALUES_MAX = 100; // in all conditions together

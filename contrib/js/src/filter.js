@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The options `filter` and `intervalMs`. A server ignores one of the wrong
-// type, and a node up to 0.19.0 ignores both. So the client checks them, and
-// can apply a filter as a node does (proto/appsync/filter.h).
+// The options `filter` and `intervalMs`. A node up to 0.19.0 ignores both. So
+// the client checks them, and can apply a filter as a node does
+// (proto/appsync/filter.h).
 /** @import * as api from '../weir.js' */
 import {quote} from './errors.js';
 

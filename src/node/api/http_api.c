@@ -9,10 +9,12 @@
 #include "src/node/api/control_api.h"
 #include "src/node/api/http_admin.h"
 #include "src/node/api/http_lines.h"
+#include "src/node/api/http_publish.h"
 #include "src/node/api/http_route.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -21,6 +23,7 @@
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/http/http_parameters.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/http/http_query.h"
 #include "src/node/http/line_request.h"
@@ -102,6 +105,26 @@ static void count_refusal(struct client *c, const struct http_route *found)
     }
 }
 
+/* An EventSource cannot read the response, so operators see the reason too. */
+static void refuse_query(struct client *c,
+                         struct moment now,
+                         const struct http_route *found,
+                         const struct problem_words *words)
+{
+    if (found->right == RIGHT_PUBLISH) {
+        (void)http_publish_refuse(c, now, words);
+        return;
+    }
+    if (found->right == RIGHT_SUBSCRIBE) {
+        (void)client_record_refusal(
+            c,
+            &(struct client_refusal){.right = RIGHT_SUBSCRIBE,
+                                     .problem = PROBLEM_OPTION,
+                                     .reason = words->message});
+    }
+    http_answer_problem(c, now, PROBLEM_OPTION, words, NULL);
+}
+
 /* `whole`: with its body, without which there is no request after it. */
 static void route(struct client *c, struct moment now, bool whole)
 {
@@ -110,6 +133,7 @@ static void route(struct client *c, struct moment now, bool whole)
     enum problem problem = PROBLEM_ROUTE_UNKNOWN;
     const struct http_route *found = c->route;
     const char *allow = NULL;
+    struct problem_words words;
 
     c->keep_alive = whole && http_request_keep_alive(c->request);
     c->head_only = method == HTTP_REQUEST_HEAD;
@@ -119,6 +143,10 @@ static void route(struct client *c, struct moment now, bool whole)
     }
     if (found == NULL) {
         found = http_route_find(c);
+    }
+    if (found != NULL && http_parameters_are_wrong(c, &words)) {
+        refuse_query(c, now, found, &words);
+        return;
     }
     if (found != NULL) {
         problem = act(c, now, found);
@@ -164,8 +192,13 @@ static bool wants_body(struct client *c)
 
 static void judge_lines(struct client *c, struct moment now)
 {
+    struct problem_words words;
+
     c->route = http_route_find(c);
-    c->refusal = admit(c, c->route, true);
+    c->refusal = PROBLEM_OPTION;
+    if (!http_parameters_are_wrong(c, &words)) {
+        c->refusal = admit(c, c->route, true);
+    }
     if (c->refusal == PROBLEM_NONE) {
         c->refusal = http_lines(c, now);
     }

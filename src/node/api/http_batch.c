@@ -405,6 +405,32 @@ static void raw_step(struct client *c, struct bytes none)
     }
 }
 
+/* Whether a body with `events` asks for nothing that the query's channel could
+ * not get as raw events. Somebody else may have written it, and must not choose
+ * a channel, an end or idempotency keys, or drop a member such as the author
+ * that a backend has added. */
+static bool agrees_with_query(struct client *c, struct bytes body)
+{
+    AUTO_FREE char *text = json_value_string(json_value_find(body, "channel"));
+    struct channel_name of_query;
+    struct channel_name of_body;
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+    size_t count = 0;
+
+    (void)json_value_open(&j, body, JSON_OBJECT_BEGIN);
+    while (json_value_member(&j, &name, &value)) {
+        count++;
+    }
+    return count == 2 && text != NULL &&
+           http_query_channel(c, RIGHT_PUBLISH, &of_query) == PROBLEM_NONE &&
+           client_channel(c, bytes_text(text), false, &of_body) ==
+               PROBLEM_NONE &&
+           bytes_equal(channel_name_view(&of_query),
+                       channel_name_view(&of_body));
+}
+
 enum problem http_batch_raw(struct client *c, struct moment now)
 {
     struct bytes rest = http_request_query(c->request);
@@ -424,7 +450,9 @@ enum problem http_batch_raw(struct client *c, struct moment now)
     if (!raw && (count == 0 ||
                  (json_valid(body) ? json_value_find(body, "events").len > 0
                                    : !text))) {
-        return http_publish(c, now);
+        return count > 0 && json_valid(body) && !agrees_with_query(c, body)
+                   ? publish_refusal_malformed(c, PROBLEM_RAW_AMBIGUOUS)
+                   : http_publish(c, now);
     }
     text &= raw;
     problem = client_msg_event_problem(raw_event(c, text));

@@ -21,7 +21,8 @@ bool http_batch_is_cloudevents(const struct http_request *request);
  * allowed. */
 enum problem http_batch_cloudevents(struct client *client, struct moment now);
 
-/* Calls http_publish() if the request, which has a query, is not raw. */
+/* Calls http_publish() if the request, which has a query, is not raw. If the
+ * query names a channel, the body cannot publish to another. */
 enum problem http_batch_raw(struct client *c, struct moment now);
 
 #endif

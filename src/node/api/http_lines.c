@@ -115,16 +115,16 @@ static enum problem offer(struct client *c,
     struct bytes line = plain_text_trim(text);
     struct bytes id = bytes_of(&e->slots.added_count, sizeof(uint64_t));
     struct channel_name name = e->channel;
-    struct authorization auth;
+    struct http_publish_line_result result;
     enum problem problem;
 
     if (line.len == 0) {
         return PROBLEM_NONE;
     }
-    auth.grant = NULL;
+    result.auth.grant = NULL;
     problem = plain_text_encoding(text) != NULL
                   ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
-                  : http_publish_line(c, line, mark, id, &name, &auth);
+                  : http_publish_line(c, line, mark, id, &name, &result);
     if (must_wait(problem)) {
         return problem;
     }
@@ -137,8 +137,10 @@ static enum problem offer(struct client *c,
         return problem;
     } else {
         shard_count(c->shard, publishes_refused, 1);
-        publish_refusal_add(c, auth.grant, &name, problem);
-        answer_line_error(line_slots_add(&e->slots, 0), problem, NULL);
+        publish_refusal_add(c, result.auth.grant, &name, problem);
+        answer_line_error(line_slots_add(&e->slots, 0),
+                          problem,
+                          problem == PROBLEM_OPTION ? &result.words : NULL);
         e->end.failed = true;
     }
     shard_count(c->shard, publishes, 1);

@@ -125,6 +125,17 @@ enum problem http_publish_one(struct client *c,
     return publish_refusal_outcome(c, auth.grant, &name, problem);
 }
 
+enum problem http_publish_refuse(struct client *c,
+                                 struct moment now,
+                                 const struct problem_words *words)
+{
+    shard_count(c->shard, publishes, 1);
+    shard_count(c->shard, publishes_refused, 1);
+    http_answer_problem(
+        c, now, publish_refusal_malformed(c, PROBLEM_OPTION), words, NULL);
+    return PROBLEM_NONE;
+}
+
 enum problem http_publish(struct client *client, struct moment now)
 {
     struct mode_ask ask = {.right = RIGHT_PUBLISH};
@@ -135,7 +146,9 @@ enum problem http_publish(struct client *client, struct moment now)
         &client->shard->scratch,
         &msg);
 
-    (void)now;
+    if (problem == PROBLEM_OPTION) {
+        return http_publish_refuse(client, now, &msg.words);
+    }
     if (problem != PROBLEM_NONE) {
         return publish_refusal_malformed(client, problem);
     }
@@ -178,8 +191,9 @@ enum problem http_publish_line(struct client *c,
                                enum line_mark mark,
                                struct bytes id,
                                struct channel_name *name,
-                               struct authorization *auth)
+                               struct http_publish_line_result *ret)
 {
+    struct authorization *auth = &ret->auth;
     enum problem problem = PROBLEM_NONE;
     struct client_msg msg;
 
@@ -194,6 +208,9 @@ enum problem http_publish_line(struct client *c,
             shard_api_of(c)->limits->publish_events_max,
             &c->shard->scratch,
             &msg);
+        if (problem == PROBLEM_OPTION) {
+            ret->words = msg.words;
+        }
         if (problem != PROBLEM_NONE) {
             return publish_refusal_malformed(c, problem);
         }

@@ -319,7 +319,7 @@ uint64_t subscription_not_before(const struct subscription *s)
 
 void subscription_make_shallow(struct subscription *s)
 {
-    check(s->latest && s->link_count == 1 && s->replay == NULL);
+    check(s->link_count == 1 && s->replay == NULL);
     s->links[0].limits.shallow = true;
     s->links[0].topic->shallow = true;
 }

@@ -85,7 +85,6 @@ struct subscription {
     uint64_t trace;            /* reader_trace.h */
     uint8_t begin_at;          /* words from `links` to subscription_begin() */
     uint8_t suspended : 6;     /* a set of enum suspend_reason */
-    bool filter_ignored : 1;   /* its confirmation says so (replay_request.h) */
     bool restricted : 1;       /* one of its links has a not_before_ms */
     uint8_t link_count : 6;
     bool decided : 1;    /* the application has allowed it (access.h) */
@@ -164,8 +163,8 @@ struct bytes subscription_channel(const struct subscription *s);
 void subscription_print_topics(const struct subscription *s,
                                struct buffer *out);
 
-/* Its wildcard matches only one segment. It must be new, read values, and have
- * one pattern. */
+/* Its wildcard matches only one segment. It must be new, and have one pattern.
+ */
 void subscription_make_shallow(struct subscription *s);
 
 /* Give a new subscription a filter, which it frees. The filter must have the

@@ -139,9 +139,6 @@ static void answer_head(struct client *c,
     if (request->grant != NULL && c->by_cookie) {
         print_lifetime(out, now, request->grant);
     }
-    if (request->ignored.len > 0) {
-        http_reply_field(out, "weir-ignored", request->ignored);
-    }
     c->cursor_form = stream_request_cursor_form(request) & 3;
     if (takes_chunks(c)) {
         check(c->transport == CLIENT_PLAIN);

@@ -142,6 +142,9 @@ static enum problem read_query(struct client *c,
     if (problem != PROBLEM_NONE || request->pattern.len == 0) {
         return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
     }
+    if (http_request_field(c->request, "last-event-id").len > 0) {
+        return PROBLEM_HISTORY_EVENT_ID;
+    }
     if (request->before.data != NULL) {
         if (request->begin.kind != REPLAY_NONE || request->wait_s > 0 ||
             request->options.until_end) {

@@ -14,7 +14,6 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/shard_options.h"
-#include "src/node/http/http_hints.h"
 #include "src/node/http/http_parser.h"
 
 #include <inttypes.h>
@@ -122,9 +121,6 @@ struct buffer *http_answer_begin(struct client *client,
     buffer_text(out, "\r\n");
     connection_field(client, status, out);
     origin_fields(client, out);
-    if (status == 200 && http_request_query(client->request).len > 0) {
-        http_hints_ignored(client, out);
-    }
     if (hsts_ms > 0 && (client->secure || client->forwarded)) { /* RFC 6797 */
         buffer_printf(out,
                       "strict-transport-security: max-age=%" PRIu64 "\r\n",

@@ -122,14 +122,11 @@ enum problem http_query_end(struct client *client, bool allowed, bool *ret)
     *ret = false;
     while (problem == PROBLEM_NONE &&
            http_query_next(client, &rest, "end", &value)) {
-        /* Any other value is the application's own. */
-        if (query_is_true(value) || query_is_false(value)) {
-            *ret = query_is_true(value);
-            if (seen || (*ret && !allowed)) {
-                problem = PROBLEM_END_MISPLACED;
-            }
-            seen = true;
+        *ret = query_is_true(value);
+        if (seen || (*ret && !allowed)) {
+            problem = PROBLEM_END_MISPLACED;
         }
+        seen = true;
     }
     return publish_refusal_malformed(client, problem);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Unknown parameters are ignored, because proxies and polyfills add some. */
+/* Unknown parameters are ignored, because proxies and polyfills add some.
+ * http_parameters.c has refused near misses and flags with other values. */
 #include "src/node/http/stream_request.h"
 
 #include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/query.h"
-#include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/http/http_query.h"
 
@@ -44,7 +44,7 @@ static enum problem add_channel(struct stream_request *request,
 /* How those who stand in for EventSource call the field that they cannot send:
  * event-source-polyfill the first and, where its user says so, the second;
  * eventsource-polyfill the third. */
-static bool is_last_event_id(struct bytes name)
+bool stream_request_is_last_event_id(struct bytes name)
 {
     return bytes_equal_nocase(name, "lasteventid") ||
            bytes_equal_nocase(name, "last-event-id") ||
@@ -57,7 +57,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     enum problem problem;
 
     if (replay_request_take_option(name, value, &request->options, &problem)) {
-        return PROBLEM_NONE; /* another value is the application's own */
+        return problem;
     }
     if (bytes_equal_text(name, "channel")) {
         return add_channel(request, value);
@@ -66,13 +66,8 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
         request->options.progress = query_is_true(value);
         request->options.declines_progress = query_is_false(value);
     }
-    if (bytes_equal_text(name, "intervalMs") &&
-        json_value_type(value) == JSON_NUMBER) {
+    if (bytes_equal_text(name, "intervalMs")) {
         replay_request_take_interval(value, &request->options);
-    } else if (bytes_equal_text(name, "filter") ||
-               (bytes_equal_text(name, "intervalMs") &&
-                !request->options.filter_ignored)) {
-        request->ignored = name;
     }
     if (bytes_equal_text(name, "cursors")) {
         request->cursors = value;
@@ -94,7 +89,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
                             : query_is_false(value) ? bytes_text("false")
                                                     : value;
     }
-    if (is_last_event_id(name) && value.len > 0) {
+    if (stream_request_is_last_event_id(name) && value.len > 0) {
         if (request->last_event_id.len > 0) {
             return PROBLEM_QUERY_MALFORMED;
         }

@@ -37,7 +37,6 @@ struct stream_request {
     char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
     bool raw;
     bool failover;
-    struct bytes ignored; /* filter or intervalMs, if its value is not weir's */
     struct bytes cursors; /* overrides the choice of enum cursor_form */
     bool ended;           /* its Last-Event-ID is that of an `end` message */
     struct bytes token;   /* in the shard's text, as the next */
@@ -51,6 +50,9 @@ struct stream_request {
 /* Whether the request has the two headers that every EventSource sends. Many
  * libraries send them too. */
 bool stream_request_is_event_source(const struct client *client);
+
+/* Whether a polyfill uses this parameter in place of the header. */
+bool stream_request_is_last_event_id(struct bytes name);
 
 enum cursor_form stream_request_cursor_form(
     const struct stream_request *request);

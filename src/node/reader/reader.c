@@ -147,7 +147,6 @@ static struct subscription *subscribe(struct reader_request *r,
             .interval_ms = (uint16_t)o->interval_ms});
 
     s->observes = o->observes;
-    s->filter_ignored = o->filter_ignored;
     s->progress = format->progress != NULL &&
                   (o->progress || (r->filter != NULL && !o->until_end &&
                                    !o->declines_progress));
@@ -155,7 +154,7 @@ static struct subscription *subscribe(struct reader_request *r,
         subscription_set_filter(s, r->filter);
         r->filter = NULL;
     }
-    if (o->shallow && s->latest && r->patterns->wildcard && format->cursors) {
+    if (o->shallow && r->patterns->wildcard) {
         subscription_make_shallow(s);
     }
     if (o->until_end) {

@@ -32,8 +32,6 @@ void ws_format_add_options(const struct subscription *s, struct buffer *text)
 {
     if (subscription_filter(s) != NULL) {
         answer_add_member(text, "filter", bytes_text("true"));
-    } else if (s->filter_ignored) {
-        answer_add_member(text, "filter", bytes_text("false"));
     }
     if (subscription_asked_ms(s) > 0) {
         answer_add_interval(text, subscription_interval_ms(s));

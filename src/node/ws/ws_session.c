@@ -244,7 +244,8 @@ static void tell(struct client *c,
                         error_type(msg->type),
                         msg->id,
                         problem,
-                        pending_words(c, problem));
+                        problem == PROBLEM_OPTION ? &msg->words
+                                                  : pending_words(c, problem));
     }
 }
 

@@ -107,7 +107,7 @@ def is_subscribed(r, event):
     if r.channel != ("*",):
         return event.channel in r.patterns
     parent = event.channel.rpartition("/")[0]
-    if r.shallow and r.values and r.has_cursors:
+    if r.shallow:
         return parent == r.base
     return f"{parent}/".startswith(f"{r.base}/")
 

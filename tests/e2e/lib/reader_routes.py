@@ -177,7 +177,6 @@ class Stream(Reader):
             self.refusal = opening.json()["errors"][0]
             return
         self.is_open = True
-        equal(opening.field("weir-ignored"), None, "Weir-Ignored")
         first = self.connection.event()
         true(self.is_cursor(first), f"{first.fields} precedes the first cursor")
         self.note(first.field("id"))
@@ -238,7 +237,6 @@ class History(Reader):
             self.refusal = page["errors"][0]
             self.close()
             return {}
-        equal(response.field("weir-ignored"), None, "Weir-Ignored")
         if "gap" in page:
             self.got.append(("gap", page["gap"]["reason"],
                              page["gap"].get("missed")))
