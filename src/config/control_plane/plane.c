@@ -51,6 +51,7 @@ struct plane_work {
     uint64_t now_ms;
     bool from_file; /* a file that an earlier release accepted must load */
     bool deletes;   /* the request is an explicit deletion */
+    bool tentative; /* the peers may have changes that it must not undo */
 };
 
 static int try_code(void *context,
@@ -364,27 +365,68 @@ static void plane_report_without_host(const struct change *c)
     }
 }
 
-/* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
-static void keep(const struct plane_work *w,
-                 struct bytes remembered,
-                 bool first)
+static bool has_joined(struct plane *p)
+{
+    p->joined |= p->ready && !p->reach.is_cut_off(p->reach.context);
+    return p->joined;
+}
+
+static void keep(const struct plane_work *w, bool first)
 {
     CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
     struct plane_floors floors = floors_of(w);
+    struct plane *p = w->plane;
 
-    if (remembered.len > 0) {
-        buffer_blob(&changes, bytes_text(FILE_KEY));
-        buffer_blob(&changes, remembered);
-    }
     /* A first configuration replaces only the implied namespace, which has no
      * events here. Its floor would expire those of the cluster. */
     if (!first) {
         plane_floors_put(&floors, &changes);
     }
     catalog_changes(&w->change.catalog, &changes);
-    registry_put_all(
-        w->plane->registry, w->now_ms, buffer_view(&changes), first);
+    if (w->tentative) {
+        buffer_append(&p->unsettled, buffer_view(&changes));
+        plane_file_favor_deletions(p->registry, &w->change.catalog);
+    }
+    /* Without a time, the change is stamped just after what it replaces. It
+     * then loses to every change that this node has not yet heard of. */
+    registry_put_all(p->registry,
+                     w->tentative ? 0 : w->now_ms,
+                     buffer_view(&changes),
+                     first);
     plane_report_deleted(&w->change.catalog);
+}
+
+/* Apply the file's edits to the draft, and append its members to `ret`. */
+static int follow_file(struct plane_work *w,
+                       const struct plane_file_edit *edit,
+                       bool refuses_conflicts,
+                       struct buffer *ret,
+                       struct why *why)
+{
+    CLEANUP(texts_done) struct texts conflicts = {0};
+    struct plane *p = w->plane;
+
+    if (!plane_file_follow(&w->change, edit, ret, &conflicts)) {
+        (void)change_name_culprit(&w->change);
+        return why_set(why, RC_MALFORMED, "%s", w->change.why.text);
+    }
+    for (size_t i = 0; i < conflicts.count; i++) {
+        if (refuses_conflicts) {
+            return why_set(why, RC_MALFORMED, "%s", conflicts.items[i]);
+        }
+        if (p->warnings != NULL) {
+            (void)why_set(why, 0, "at a start, %s", conflicts.items[i]);
+            texts_add(p->warnings, bytes_text(why->text));
+        } else {
+            logger_line(
+                LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", conflicts.items[i]);
+        }
+    }
+    return !ret->overflowed
+               ? 0
+               : why_set(why,
+                         RC_MALFORMED,
+                         "the section names in the configuration are too long");
 }
 
 /* What a node says at its first start is no change, but a first configuration:
@@ -401,6 +443,9 @@ static int take_file(struct plane *p,
     CLEANUP(end_work) struct plane_work w;
     bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
     struct bytes members = bytes_from(buffer_view(&before), !first);
+    const struct plane_file_edit edit = {
+        members, &p->base, p->file.declared, &said};
+    bool refuses_conflicts = p->ready && cause == SERVER_RELOAD_ASKED;
     struct change *c = &w.change;
 
     catalog_draft(&said, next.declared);
@@ -410,6 +455,7 @@ static int take_file(struct plane *p,
     w.node.shard_count = p->node.shard_count;
     w.node.revision = p->node.revision + 1;
     w.from_file = true;
+    w.tentative = !first && p->members_file != NULL && !has_joined(p);
     if (check_format(&c->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }
@@ -417,15 +463,12 @@ static int take_file(struct plane *p,
     if (cause == SERVER_RELOAD_SAVED) {
         plane_file_retain(&c->catalog, members, &said, plane_report_pending);
     }
-    if (!plane_file_follow(c, members, &said, &now) ||
-        (!first && !change_finish(c))) {
+    if (follow_file(&w, &edit, refuses_conflicts, &now, why) != 0) {
+        return RC_MALFORMED;
+    }
+    if (!first && !change_finish(c)) {
         (void)change_name_culprit(c);
         return why_set(why, RC_MALFORMED, "%s", c->why.text);
-    }
-    if (now.overflowed) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "the section names in the configuration are too long");
     }
     if (p->warnings != NULL) {
         struct plane_floors floors = floors_of(&w);
@@ -440,8 +483,10 @@ static int take_file(struct plane *p,
         plane_file_mark(
             p->registry, w.now_ms, bytes_from(buffer_view(&now), 1));
     }
-    if (!bytes_equal(buffer_view(&before), buffer_view(&now))) {
-        keep(&w, buffer_view(&now), first);
+    if (c->catalog.changed.count > 0 ||
+        !bytes_equal(buffer_view(&before), buffer_view(&now))) {
+        keep(&w, first);
+        registry_put(p->registry, w.now_ms, FILE_KEY, buffer_view(&now));
         plane_file_release(p->registry, clock_now().wall_ms, members, &said);
     }
     p->file = next;
@@ -451,6 +496,28 @@ static int take_file(struct plane *p,
     return 0;
 }
 
+/* A node that has heard its peers confirms the edits that it found at its
+ * start, and merges those again that have lost. One that serves alone only
+ * stamps them once more, so that they win over those of a later start. */
+static void settle(struct plane *p)
+{
+    uint64_t now_ms = has_joined(p) ? clock_now().wall_ms : 0;
+    struct why why;
+
+    plane_file_confirm(p->registry, now_ms, buffer_view(&p->unsettled));
+    if (p->joined && p->unsettled.len > 0 && p->start_members.len > 0) {
+        registry_put(
+            p->registry, now_ms, FILE_KEY, buffer_view(&p->start_members));
+        if (take_file(p, p->file, SERVER_RELOAD_SAVED, &why) != 0) {
+            logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
+        }
+    }
+    p->may_lose |= !p->joined && p->unsettled.len > 0;
+    buffer_wipe(&p->unsettled);
+    buffer_done(&p->start_members);
+    plane_report_overruled(p);
+}
+
 int plane_take_file(struct plane *p,
                     struct plane_source next,
                     enum server_reload cause,
@@ -458,8 +525,8 @@ int plane_take_file(struct plane *p,
 {
     int rc = take_file(p, next, cause, why);
 
-    if (rc == 0 && p->warnings == NULL) {
-        plane_report_overruled(p);
+    if (rc == 0 && p->ready) {
+        settle(p);
     }
     return rc;
 }
@@ -467,7 +534,8 @@ int plane_take_file(struct plane *p,
 void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
 {
     p->clients = at[at[SERVER_TLS].host[0] != '\0' ? SERVER_TLS : SERVER_PLAIN];
-    plane_report_overruled(p);
+    p->ready = true;
+    settle(p);
 }
 
 /* All nodes of a cluster derive the same issuer. */
@@ -476,6 +544,7 @@ static int open_plane(void *context,
                       struct registry *registry,
                       const uint8_t *token_secret,
                       unsigned shard_count,
+                      struct server_reach reach,
                       struct why *why)
 {
     static const struct bytes purpose = BYTES_LITERAL("weir listed keys 1");
@@ -486,6 +555,8 @@ static int open_plane(void *context,
     p->log = log;
     p->registry = registry;
     p->node.shard_count = shard_count;
+    p->reach = reach;
+    (void)registry_get(registry, FILE_KEY, &p->start_members);
     p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);
     crypto_generichash(seed,
                        sizeof(seed),
@@ -509,6 +580,7 @@ static struct config_snapshot *current_config(void *context)
     struct plane *p = context;
     struct why why;
 
+    (void)has_joined(p);
     refresh(p);
     if (p->catalog.sum == p->logged_sum) {
         return p->config;
@@ -517,6 +589,9 @@ static struct config_snapshot *current_config(void *context)
     if (check_format(&p->catalog, &why) == 0) {
         plane_report_changed(p, &p->catalog);
         plane_floors_note(p->registry, p->config);
+        if (p->may_lose) {
+            plane_report_overruled(p);
+        }
     } else {
         logger_line(
             LOGGER_CATALOG_FAULT,
@@ -867,7 +942,7 @@ static void answer(void *context, struct call *call)
         call->status = 200;
         call->read_only = !kept;
         if (kept) {
-            keep(&w, bytes_of(NULL, 0), false);
+            keep(&w, false);
             plane_report_without_host(&w.change);
             p->validated = w.validated;
             w.validated = NULL;
@@ -881,8 +956,10 @@ static void answer(void *context, struct call *call)
 
 void plane_init(struct plane *p, struct plane_source file)
 {
-    *p =
-        (struct plane){.file = file, .node = settings_load_node(file.settings)};
+    *p = (struct plane){.file = file,
+                        .node = settings_load_node(file.settings),
+                        .start_members.cap = REGISTRY_VALUE_BYTES_MAX,
+                        .unsettled.cap = SIZE_MAX / 4};
 }
 
 void plane_done(struct plane *p)
@@ -890,6 +967,9 @@ void plane_done(struct plane *p)
     config_snapshot_unref(p->config);
     config_snapshot_unref(p->validated);
     catalog_done(&p->catalog);
+    catalog_done(&p->base);
+    buffer_done(&p->start_members);
+    buffer_wipe(&p->unsettled);
     alloc_secret_free(p->issuer);
 }
 

@@ -4,6 +4,8 @@
 
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/member.h"
 #include "src/config/settings/settings_value.h"
 #include "src/io/os/clock.h"
@@ -16,6 +18,10 @@
 
 /* In the registry: a u64 for each limit of plane_file_limits(). */
 #define LIMITS_KEY ".log-limits"
+
+/* A provider is at this depth of an API's spec: settings, auth.oidc, NAME. The
+ * objects above it only group settings, so a missing one counts as empty. */
+#define PROVIDER_DEPTH 3
 
 /* The resource of `now` that goes with the member `old`, or NULL. */
 static const struct resource *dropped(const struct catalog *now,
@@ -78,25 +84,191 @@ void plane_file_retain(const struct catalog *now,
     }
 }
 
+/* Keep in `base` the definitions of `members` that it or `from` has. */
+static void recall(struct catalog *base,
+                   struct bytes members,
+                   const struct catalog *from)
+{
+    struct catalog known = {0};
+    struct member_entry m;
+
+    while (member_next(&members, &m)) {
+        const struct resource *r = catalog_same(from, &m.resource);
+
+        r = member_stands(&m, r) ? r : catalog_same(base, &m.resource);
+        if (member_stands(&m, r)) {
+            (void)catalog_put(&known, r);
+        }
+    }
+    catalog_imply(&known); /* a new `auth` section edits the implied API */
+    catalog_done(base);
+    *base = known;
+}
+
+static bool is_object(struct bytes value)
+{
+    return value.len > 0 && json_value_type(value) == JSON_OBJECT_BEGIN;
+}
+
+/* Whether `b` has all that `a` has. A merge can reorder an object's members. */
+static bool is_within(struct bytes a, struct bytes b)
+{
+    bool within = is_object(a) && is_object(b);
+
+    for (JSON_WALK(m, a); within && json_walk_next(&m);) {
+        within = is_within(m.value, json_value_find(b, m.name));
+    }
+    return within || bytes_equal(a, b);
+}
+
+static bool is_same(const struct resource *a, const struct resource *b)
+{
+    return a != NULL && b != NULL && strcmp(a->api, b->api) == 0 &&
+           is_within(a->spec, b->spec) && is_within(b->spec, a->spec);
+}
+
+/* Append the object `cluster`, with the changes from `base` to `file`. A value
+ * that is missing has length 0. False: both have changed the same setting. */
+static bool merge(struct bytes base,
+                  struct bytes file,
+                  struct bytes cluster,
+                  unsigned depth,
+                  struct buffer *out)
+{
+    buffer_u8(out, '{');
+    for (int side = 0; side < 2; side++) {
+        for (JSON_WALK(m, side == 0 ? file : cluster); json_walk_next(&m);) {
+            struct bytes b = json_value_find(base, m.name);
+            struct bytes f = json_value_find(file, m.name);
+            struct bytes c = json_value_find(cluster, m.name);
+            bool is_group = depth + 1 < PROVIDER_DEPTH;
+            struct bytes value = bytes_equal(f, b) ? c : f;
+
+            if (side == 1 && f.len > 0) {
+                continue;
+            }
+            /* If each side removed some permissions, a provider could be left
+             * with none, which allows everything. */
+            if (depth >= PROVIDER_DEPTH && f.len == 0 && b.len > 0) {
+                return false;
+            }
+            if (bytes_equal(f, b) || bytes_equal(c, b) || bytes_equal(f, c)) {
+                if (value.len > 0) {
+                    json_edit_name(out, bytes_text(m.name));
+                    buffer_append(out, value);
+                }
+                continue;
+            }
+            json_edit_name(out, bytes_text(m.name));
+            if (!(f.len > 0 ? is_object(f) : is_group) ||
+                !(c.len > 0 ? is_object(c) : is_group) ||
+                !merge(b, f, c, depth + 1, out)) {
+                return false;
+            }
+        }
+    }
+    buffer_u8(out, '}');
+    return true;
+}
+
+/* Whether the cluster has the section as the file had it last. That can differ
+ * from its member, if the cluster has caught up with an edit that was left out.
+ */
+static bool was_current(const struct plane_file_edit *edit,
+                        const struct resource *r,
+                        const struct resource *there)
+{
+    return is_same(catalog_same(edit->last, r), there);
+}
+
+/* Append the definition that the edited section `r` gives its resource.
+ * `previous` is NULL if the section is new. False: there is a conflict. */
+static bool resolve(const struct catalog *now,
+                    const struct plane_file_edit *edit,
+                    const struct member_entry *previous,
+                    const struct resource *r,
+                    struct buffer *ret)
+{
+    const struct resource *there = catalog_same(now, r);
+    const struct resource *base = catalog_same(edit->base, r);
+
+    /* A sink is hidden, and not deleted, while its API does not exist. */
+    bool is_new =
+        previous == NULL ||
+        (r->kind == RESOURCE_SINK &&
+         !catalog_find(now, RESOURCE_API, "", previous->resource.api));
+
+    if ((is_new && (there == NULL || there->implied)) ||
+        (previous != NULL && member_stands(previous, there)) ||
+        is_same(r, there) || was_current(edit, r, there)) {
+        buffer_append(ret, r->spec);
+        return true;
+    }
+    return there != NULL && strcmp(there->api, r->api) == 0 &&
+           (previous == NULL || member_stands(previous, base)) &&
+           merge(base != NULL ? base->spec : bytes_of(NULL, 0),
+                 r->spec,
+                 there->spec,
+                 0,
+                 ret) &&
+           !ret->overflowed;
+}
+
+static void add_conflict(const struct resource *r, struct texts *list)
+{
+    struct why why = {
+        "the edit is not applied, because it could undo a change that was made "
+        "elsewhere; make the file match the cluster (see 'weir diff FILE'), "
+        "reload it and edit it again, or enforce it with 'weir apply FILE'"};
+
+    if (r->kind == RESOURCE_API) {
+        (void)why_wrap(&why, RC_MALFORMED, "the sections auth and cors");
+    } else {
+        (void)why_wrap(&why,
+                       RC_MALFORMED,
+                       "%s '%.100s'",
+                       resource_types[r->kind].word,
+                       r->name);
+    }
+    texts_add(list, bytes_text(why.text));
+}
+
 bool plane_file_follow(struct change *c,
-                       struct bytes before,
-                       const struct catalog *said,
-                       struct buffer *ret)
+                       const struct plane_file_edit *edit,
+                       struct buffer *ret,
+                       struct texts *ret_conflicts)
 {
     CLEANUP(catalog_list_free) struct catalog_list index = {0};
+    const struct catalog *said = edit->said;
     struct member_entry old;
 
-    member_index(before, &index);
+    recall(edit->base, edit->before, &c->catalog);
+    recall(edit->base, edit->before, edit->last);
+    member_index(edit->before, &index);
     for (size_t i = 0; i < said->all.count; i++) {
+        CLEANUP(buffer_wipe) struct buffer spec = {.cap = SHAPE_BYTES_MAX};
         struct member_entry m = {.resource = *said->all.items[i],
                                  .logical_id = ""};
         const struct resource *there = catalog_same(&c->catalog, &m.resource);
         const struct member_entry *previous = member_find(&index, &m.resource);
+        bool edited = previous == NULL ||
+                      !member_stands(previous, &m.resource) ||
+                      (was_current(edit, &m.resource, there) &&
+                       !is_same(&m.resource, there));
 
+        if (edited &&
+            !resolve(&c->catalog, edit, previous, &m.resource, &spec)) {
+            add_conflict(&m.resource, ret_conflicts);
+            if (previous != NULL) {
+                member_put(previous, ret);
+            }
+            continue;
+        }
         m.sum = hash_name(m.resource.spec);
         member_put(&m, ret);
-        if ((previous != NULL && member_stands(previous, &m.resource)) ||
-            (member_stands(&m, there) && !there->implied)) {
+        m.resource.spec = buffer_view(&spec);
+        m.sum = hash_name(m.resource.spec);
+        if (!edited || (member_stands(&m, there) && !there->implied)) {
             continue;
         }
         m.resource.stack = there != NULL ? there->stack : "";
@@ -105,7 +277,7 @@ bool plane_file_follow(struct change *c,
             return false;
         }
     }
-    while (member_next(&before, &old)) {
+    for (struct bytes rest = edit->before; member_next(&rest, &old);) {
         const struct resource *there = dropped(&c->catalog, &old, said);
 
         if (there != NULL) {
@@ -113,6 +285,46 @@ bool plane_file_follow(struct change *c,
         }
     }
     return true;
+}
+
+void plane_file_confirm(struct registry *registry,
+                        uint64_t wall_ms,
+                        struct bytes changes)
+{
+    CLEANUP(buffer_wipe) struct buffer again = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_wipe) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    struct bytes value;
+    struct bytes key;
+
+    while (bytes_take_blob(&changes, &key) &&
+           bytes_take_blob(&changes, &value)) {
+        AUTO_FREE char *name = texts_string(key);
+
+        (void)registry_get(registry, name, &now);
+        if (bytes_equal(buffer_view(&now), value)) {
+            buffer_blob(&again, key);
+            buffer_blob(&again, value);
+        }
+    }
+    registry_put_all(registry, wall_ms, buffer_view(&again), false);
+}
+
+void plane_file_favor_deletions(struct registry *registry,
+                                const struct catalog *draft)
+{
+    CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
+    CLEANUP(catalog_done) struct catalog deleted = {.format = CATALOG_FORMAT};
+
+    for (size_t i = 0; i < draft->former.count; i++) {
+        const struct resource *r = draft->former.items[i];
+        const struct resource *now = catalog_same(draft, r);
+
+        if (!r->implied && (now == NULL || now->implied)) {
+            (void)catalog_put(&deleted, r);
+        }
+    }
+    catalog_changes(&deleted, &changes);
+    registry_put_all(registry, 0, buffer_view(&changes), false);
 }
 
 static void mark(struct registry *registry,

@@ -5,7 +5,9 @@
  *
  * If the whole file always won, a restart would undo `weir apply`. If only the
  * first start read it, edits would do nothing. The cost of applying only its
- * changes is that a file can differ from what is in force. */
+ * changes is that a file can differ from what is in force. An edit of such an
+ * outdated file is merged setting by setting, so that the rest of its section
+ * cannot bring back a secret or a permission that the cluster has withdrawn. */
 #ifndef CONFIG_CONTROL_PLANE_PLANE_FILE_H
 #define CONFIG_CONTROL_PLANE_PLANE_FILE_H
 
@@ -13,13 +15,37 @@
 
 struct settings;
 
-/* Do to the change's catalog what has been done to the file between `before`,
- * the members that it had (member.h), and `said`; append those that it has now.
- * What others have changed or taken over does not go with its section. */
+struct plane_file_edit {
+    struct bytes before; /* the members that the file had (member.h) */
+
+    /* Their definitions, which plane_file_follow() keeps here between calls.
+     * The registry has only their hashes, so after a start one is missing if
+     * both the file and the stored catalog differ from it. */
+    struct catalog *base;
+    const struct catalog *last; /* the file when this process last read it */
+    const struct catalog *said; /* the file now */
+};
+
+/* Apply the edit to the change's catalog, and append the file's members to
+ * `ret`. What others have changed or taken over does not go with its section.
+ * A section that conflicts with the cluster's changes is left out, and stays
+ * the member that it was. `ret_conflicts` gets a sentence for each. */
 bool plane_file_follow(struct change *c,
-                       struct bytes before,
-                       const struct catalog *said,
-                       struct buffer *ret);
+                       const struct plane_file_edit *edit,
+                       struct buffer *ret,
+                       struct texts *ret_conflicts);
+
+/* Store those of `changes` (registry_put_all()) that are still in effect again,
+ * with a later stamp. */
+void plane_file_confirm(struct registry *registry,
+                        uint64_t wall_ms,
+                        struct bytes changes);
+
+/* Before the registry gets a draft without a time. A removal cannot be stamped
+ * again, so this advances the stamps of what the draft deletes. The deletion
+ * then wins over an edit that another node finds at its start. */
+void plane_file_favor_deletions(struct registry *registry,
+                                const struct catalog *draft);
 
 /* Before the registry gets the change: mark the members of the file as this
  * cell's own (cell_entry.h). And after it: release the members of

@@ -44,6 +44,12 @@ enum server_reload {
     SERVER_RELOAD_SAVED, /* a watched file has changed: nothing is deleted */
 };
 
+/* Tells whether the node has peers and reaches none of them. */
+struct server_reach {
+    bool (*is_cut_off)(void *context);
+    void *context;
+};
+
 /* The control plane. All is called by the thread of server_run(). */
 struct server_plane {
     void *context;
@@ -55,6 +61,7 @@ struct server_plane {
                 struct registry *registry,
                 const uint8_t *token_secret,
                 unsigned shard_count,
+                struct server_reach reach,
                 struct why *why);
 
     /* The current configuration, borrowed until the next call. */

@@ -219,10 +219,7 @@ static enum problem forget(void *context, uint64_t node)
 
 static bool is_cut_off(void *context)
 {
-    const struct server_common *c = ((struct server_threads *)context)->common;
-
-    return atomic_load(&c->status.has_peers) &&
-           METRICS_SUM(&c->cluster_metrics, 1, copies_in_reach) == 1;
+    return server_common_is_cut_off(((struct server_threads *)context)->common);
 }
 
 static enum shard_readiness readiness(void *context)

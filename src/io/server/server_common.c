@@ -265,6 +265,14 @@ static void distrust_clock(const struct server_common *c,
     log_window_pause(c->log, far || !shortens);
 }
 
+bool server_common_is_cut_off(void *common)
+{
+    const struct server_common *c = common;
+
+    return atomic_load(&c->status.has_peers) &&
+           METRICS_SUM(&c->cluster_metrics, 1, copies_in_reach) == 1;
+}
+
 /* The catalog is in the log's directory, whose lock is the log's: so that is
  * opened before its windows are known. */
 static int open_catalog(struct server_common *c, struct why *why)
@@ -279,6 +287,7 @@ static int open_catalog(struct server_common *c, struct why *why)
                          c->shared.registry,
                          c->token_secret,
                          c->shard_count,
+                         (struct server_reach){server_common_is_cut_off, c},
                          why);
 
     if (rc != 0) {

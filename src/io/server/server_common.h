@@ -80,6 +80,9 @@ void server_common_close(struct server_common *c);
  * threads share. True: it is a new one, which the other threads need. */
 bool server_common_follow(struct server_common *c);
 
+/* Whether the node has peers and reaches none of them. For any thread. */
+bool server_common_is_cut_off(void *common);
+
 /* Set the gauge javascript_missing, on which readiness depends. Call it from
  * time to time, since weir-js may be installed while the node runs. */
 void server_common_check_javascript(struct server_common *c);
