@@ -24,6 +24,49 @@ bool stack_ignored_by_flag(struct stack_scope *s,
            0;
 }
 
+static struct bytes property(const struct template_entry *e, const char *name)
+{
+    return json_value_find(json_value_find(e->body, "Properties"), name);
+}
+
+/* `*ret` is NULL if the value is absent, empty or unknown. */
+static bool evaluate(struct template *t,
+                     const struct template_entry *e,
+                     struct bytes value,
+                     char **ret)
+{
+    const struct template_entry *asking = t->current;
+    TEMPLATE_SCRATCH(json);
+    bool good;
+
+    t->current = e;
+    good = intrinsic_value(t, value, &json);
+    t->current = asking;
+    *ret = good && !json_value_is(buffer_view(&json), "")
+               ? json_value_word(buffer_view(&json))
+               : NULL;
+    return good || t->unknown;
+}
+
+/* A web ACL can restrict who reaches an Event API, and weir cannot enforce it.
+ */
+static bool check_firewall(struct stack_scope *s,
+                           const struct template_entry *e)
+{
+    AUTO_FREE char *arn = NULL;
+
+    if (!evaluate(&s->template, e, property(e, "ResourceArn"), &arn)) {
+        return false;
+    }
+    return arn == NULL || !bytes_contain_text(bytes_text(arn), ":apis/") ||
+           bytes_contain_text(bytes_text(arn), ":apis/" FOREIGN_API_PREFIX) ||
+           template_fail(&s->template,
+                         e->body,
+                         "weir cannot enforce a web ACL: put its rules into a "
+                         "proxy or firewall, and pass --ignore %.200s",
+                         stack_state_id(s, e));
+}
+
 bool stack_ignored_skip(struct stack_scope *s,
                         const struct template_entry *e,
                         const char *type,
@@ -62,33 +105,14 @@ bool stack_ignored_skip(struct stack_scope *s,
             type,
             stack_state_id(s, e));
     }
+    if (!certain && !s->run->change->world->stands_in_for_pools &&
+        strcmp(type, "AWS::WAFv2::WebACLAssociation") == 0 &&
+        !check_firewall(s, e)) {
+        return false;
+    }
     template_note(t, e->body, "%.100s is ignored", type);
     return stack_ignored_by_flag(s, e) ||
            spelling_check_resource(t, e->body, false);
-}
-
-static struct bytes property(const struct template_entry *e, const char *name)
-{
-    return json_value_find(json_value_find(e->body, "Properties"), name);
-}
-
-/* `*ret` is NULL if the value is absent, empty or unknown. */
-static bool evaluate(struct template *t,
-                     const struct template_entry *e,
-                     struct bytes value,
-                     char **ret)
-{
-    const struct template_entry *asking = t->current;
-    TEMPLATE_SCRATCH(json);
-    bool good;
-
-    t->current = e;
-    good = intrinsic_value(t, value, &json);
-    t->current = asking;
-    *ret = good && !json_value_is(buffer_view(&json), "")
-               ? json_value_word(buffer_view(&json))
-               : NULL;
-    return good || t->unknown;
 }
 
 /* Whether a function of the catalog is named after the logical ID. */

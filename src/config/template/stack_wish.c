@@ -7,7 +7,7 @@
 #include "proto/appsync/api_id.h"
 #include "proto/auth/imported_key.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/catalog/member.h"
 #include "src/config/migration/foreign_type.h"
@@ -182,6 +182,34 @@ static bool work_out(struct template *t, struct bytes value, struct buffer *out)
             template_fail(t, value, "expected an object"));
 }
 
+/* Anybody can guess a placeholder, and could sign tokens with it. */
+static bool check_secrets(struct template *t, struct bytes written)
+{
+    bool good = true;
+
+    for (JSON_WALK(m, written); good && json_walk_next(&m);) {
+        struct texts others = t->placeholders;
+        TEMPLATE_SCRATCH(value);
+
+        if (!bytes_ends_with(bytes_text(m.name), bytes_text("secrets"))) {
+            good = check_secrets(t, m.value);
+            continue;
+        }
+        t->placeholders = (struct texts){0};
+        good =
+            intrinsic_value(t, m.value, &value) &&
+            (t->placeholders.count == 0 ||
+             template_fail(t,
+                           m.value,
+                           "a secret needs the real value of an ignored "
+                           "resource: set it with --resource %.200s=VALUE",
+                           template_short_path(t, t->placeholders.items[0])));
+        texts_done(&t->placeholders);
+        t->placeholders = others;
+    }
+    return good;
+}
+
 static bool read_as(struct stack_scope *s,
                     struct template_entry *e,
                     enum resource_kind kind)
@@ -199,6 +227,8 @@ static bool read_as(struct stack_scope *s,
 
     if (!work_out(t, written, &properties) ||
         !work_out(t, json_value_at(e->body, "Metadata.Weir"), &own) ||
+        !check_secrets(t, json_value_at(e->body, "Metadata.Weir.Settings")) ||
+        !check_secrets(t, json_value_find(written, "Settings")) ||
         !gather(s,
                 e,
                 kind,
