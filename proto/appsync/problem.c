@@ -329,6 +329,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(403,
               "UnauthorizedException",
               "Wildcards are not allowed here: specify a single channel"),
+    [PROBLEM_PAST_HIDDEN] =
+        ALIKE(403,
+              "UnauthorizedException",
+              "This namespace shows no past events: to allow history and "
+              "replay, give it the tag weir:history with the value true"),
     [PROBLEM_ORIGIN] = ALIKE(403,
                              "UnauthorizedException",
                              "Requests from this origin are not allowed"),

@@ -134,6 +134,7 @@ enum problem {
     PROBLEM_NOT_ADMIN_IAM,
     PROBLEM_NOT_MONITOR_IAM,
     PROBLEM_WILDCARD,
+    PROBLEM_PAST_HIDDEN,
     PROBLEM_ORIGIN,
     PROBLEM_HOST,
     PROBLEM_AUTHORIZER, /* who would know cannot be asked */

@@ -55,6 +55,18 @@ static int read_source(struct compile_context *c,
                                     &c->why);
 }
 
+static struct bytes hook_config(const struct compile_context *c,
+                                size_t operation)
+{
+    return json_value_find(json_value_find(c->resource->spec, "handlerConfigs"),
+                           grounds_handlers[operation]);
+}
+
+static bool is_direct(struct bytes config)
+{
+    return json_value_is(json_value_find(config, "behavior"), "DIRECT");
+}
+
 /* Read one member of handlerConfigs. A handler that is a plain function calls
  * no data source. */
 static int read_hook(struct compile_context *c,
@@ -64,8 +76,7 @@ static int read_hook(struct compile_context *c,
                      const struct resource **ret_source)
 {
     const char *name = grounds_handlers[operation];
-    struct bytes config = json_value_find(
-        json_value_find(c->resource->spec, "handlerConfigs"), name);
+    struct bytes config = hook_config(c, operation);
     struct bytes exported = json_value_find(c->resource->made, name);
     AUTO_FREE char *source_name =
         json_value_string(json_value_at(config, "integration.dataSourceName"));
@@ -73,7 +84,7 @@ static int read_hook(struct compile_context *c,
         source_name != NULL
             ? compile_entry_find(c, RESOURCE_SOURCE, source_name)
             : NULL;
-    bool direct = json_value_is(json_value_find(config, "behavior"), "DIRECT");
+    bool direct = is_direct(config);
 
     if (!direct && exported.len > 0) {
         n->code_kinds[operation] = json_value_is(exported, "object")
@@ -112,6 +123,24 @@ static int read_hook(struct compile_context *c,
     return *ret_source != NULL ? read_source(c, source, operation, n) : 0;
 }
 
+/* Whether a setting or a tag shows that the owner expects past events. */
+static bool asks_for_past(struct bytes spec,
+                          const struct namespace_rules *rules)
+{
+    static const char *const tags[] = {
+        "weir:history", "weir:age_max", "weir:events_max", "weir:bytes_max"};
+    bool asks = rules->keep == NAMESPACE_KEEP_LATEST || rules->replay_ms > 0;
+
+    for (size_t i = 0; !asks && i < sizeof(tags) / sizeof(tags[0]); i++) {
+        const char *name = settings_json_tag_name(tags[i]);
+
+        asks =
+            json_value_find(json_value_find(spec, "tags"), tags[i]).len > 0 ||
+            json_value_find(json_value_find(spec, "settings"), name).len > 0;
+    }
+    return asks;
+}
+
 static int read_namespace(
     struct compile_context *c,
     struct settings_namespace *n,
@@ -136,7 +165,14 @@ static int read_namespace(
         return compile_entry_refuse(
             c, "codeHandlers: not allowed when both handlers are DIRECT");
     }
-    return settings_json_spec(&settings_titled_namespace, spec, n, &c->why);
+    if (settings_json_spec(&settings_titled_namespace, spec, n, &c->why) != 0) {
+        return RC_MALFORMED;
+    }
+    /* Only AWS's requests and templates create other APIs, and at AWS a client
+     * cannot read what was published before it subscribed. */
+    n->rules.hides_past = strcmp(c->resource->api, API_ID_DEFAULT) != 0 &&
+                          !asks_for_past(spec, &n->rules);
+    return 0;
 }
 
 /* A zero limit disables history, and a limit above the log's is ignored. */
@@ -307,6 +343,10 @@ static int make_hook(struct compile_context *c,
     }
     hook->invoke = given->invoke;
     hook->fail = given->fail;
+
+    /* AWS does not pass on the error of a DIRECT handler, so functions that
+     * were written for it put the text of any exception there. */
+    hook->hides_error = is_direct(hook_config(c, operation));
     if (given->backend.url == NULL && given->backend.aws == NULL) {
         return 0;
     }

@@ -116,6 +116,9 @@ static enum event_state state_of(const struct log_page_reading *r,
             EVENT_EXPIRED) {
         state = EVENT_RETAINED;
     }
+    if (state == EVENT_RETAINED && q->position.hides_past) {
+        state = EVENT_UNRETAINED;
+    }
     return eligibility_state(q->erasures,
                              &(struct erasure_event){record->channel,
                                                      record->origin,

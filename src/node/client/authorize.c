@@ -43,6 +43,9 @@
 /* One who publishes on and on has a line in so much time. */
 #define AUDITED_MS 60000
 
+/* In `more_rights`: the reader asks for past events, other than by a cursor. */
+#define ASKS_FOR_PAST (1U << 31)
+
 INLINE_CALLS struct credentials authorize_shown(
     const struct http_request *request)
 {
@@ -59,10 +62,20 @@ INLINE_CALLS struct credentials authorize_shown(
 unsigned authorize_more(const struct replay_request *replay,
                         struct bytes presence)
 {
-    return (replay->kind != REPLAY_NONE ? 1U << RIGHT_HISTORY : 0) |
+    bool past = replay->kind != REPLAY_NONE && replay->kind != REPLAY_AFTER &&
+                (replay->kind != REPLAY_LAST || replay->count > 0);
+
+    return (past ? ASKS_FOR_PAST : 0) |
+           (replay->kind != REPLAY_NONE ? 1U << RIGHT_HISTORY : 0) |
            (presence.len > 0 && json_value_type(presence) != JSON_FALSE
                 ? 1U << RIGHT_PRESENCE
                 : 0);
+}
+
+bool authorize_hides_past(const struct namespace_rules *rules,
+                          const struct grant *grant)
+{
+    return rules != NULL && rules->hides_past && !grant->admin;
 }
 
 static bool shows(const struct mode_ask *ask)
@@ -347,7 +360,16 @@ static bool forbids(const struct client *c,
                                ? "no permission to use wildcards"
                                : "the namespace denies wildcards");
     }
-    for (unsigned more = ask->more_rights; lack == NULL && more != 0;
+    if (lack == NULL &&
+        (right == RIGHT_HISTORY || (ask->more_rights & ASKS_FOR_PAST) != 0) &&
+        authorize_hides_past(rules, g)) {
+        return mode_refuse(a,
+                           PROBLEM_PAST_HIDDEN,
+                           "the namespace shows no past events without the "
+                           "tag weir:history=true");
+    }
+    for (unsigned more = ask->more_rights & ~ASKS_FOR_PAST;
+         lack == NULL && more != 0;
          more &= more - 1) {
         right = (enum right)__builtin_ctz(more);
         lack = grant_lacks(g, right, channel);

@@ -69,6 +69,11 @@ struct credentials authorize_shown(const struct http_request *request);
 unsigned authorize_more(const struct replay_request *replay,
                         struct bytes presence);
 
+/* Whether the namespace withholds from that reader the events that precede its
+ * subscription. `rules` may be NULL. */
+bool authorize_hides_past(const struct namespace_rules *rules,
+                          const struct grant *grant);
+
 /* Whether a grant may publish to any of this node's namespaces: who may not has
  * little to say, and is given little room (unfinished.h). */
 bool authorize_publishes(const struct client *client,

@@ -140,6 +140,7 @@ static const char *reason_of(enum problem problem)
     }
     if (problem == PROBLEM_ACCESS_DENIED || problem == PROBLEM_WILDCARD ||
         problem == PROBLEM_ORIGIN || problem == PROBLEM_FORBIDDEN ||
+        problem == PROBLEM_PAST_HIDDEN ||
         (problem >= PROBLEM_NOT_ADMIN && problem <= PROBLEM_NOT_MONITOR_IAM)) {
         return "forbidden";
     }

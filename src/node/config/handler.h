@@ -39,6 +39,7 @@ struct handler_hook {
     enum handler_kind kind;
     enum handler_invoke invoke;
     enum handler_fail fail;
+    bool hides_error;        /* the client does not get the text of `error` */
     struct backend *backend; /* owned; NULL: there is no URL */
     struct channel_name bus; /* where PutEvents goes; len 0: nowhere */
 };

@@ -59,8 +59,9 @@ struct namespace_user_limit {
 
 struct namespace_rules {
     enum namespace_durability durability;
-    unsigned copies;          /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
-    bool history;             /* whether its events can be had later */
+    unsigned copies; /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
+    bool history;    /* whether its events can be had later */
+    bool hides_past; /* only admins read what preceded their subscription */
     enum namespace_keep keep; /* compiled into window.channel.latest */
     uint64_t replay_ms; /* given to subscriptions that know no cursors; only
                            whole seconds of it */

@@ -267,7 +267,9 @@ static bool refuse(struct handler_run *run, const struct bytes *answer)
     struct handler_verdict verdict = {.problem = PROBLEM_HANDLER_REFUSED};
 
     if (json_value_given(answer[ERROR])) {
-        verdict.words = invocation_words(answer[ERROR], answer[ERROR_TYPE]);
+        if (!hook_of(run)->hides_error) {
+            verdict.words = invocation_words(answer[ERROR], answer[ERROR_TYPE]);
+        }
         verdict.outage = run->outage;
     } else if (json_value_is(answer[ERROR_TYPE], "UnauthorizedException")) {
         verdict.problem = run->operation == HANDLER_PUBLISH

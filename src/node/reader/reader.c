@@ -3,6 +3,7 @@
 #include "src/node/reader/reader.h"
 
 #include "src/node/access/access.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
@@ -72,6 +73,20 @@ enum problem reader_check(struct reader_request *r,
                          .grant = r->grants[r->pattern_count - 1]});
 }
 
+/* Anybody can make up a cursor, so where a namespace hides its past, a reader
+ * that continues from one gets a gap in place of the events that it missed. */
+static void hide_past(const struct reader_request *r, struct replay_start *ret)
+{
+    for (size_t i = 0; i < r->pattern_count; i++) {
+        if (authorize_hides_past(
+                shard_rules_of(r->client->shard, &r->patterns[i]),
+                r->grants[i])) {
+            ret->position.hides_past = true;
+            ret->position.since_place = ret->stored_place;
+        }
+    }
+}
+
 enum problem reader_find(const struct reader_request *r,
                          struct replay_start *ret)
 {
@@ -82,6 +97,9 @@ enum problem reader_find(const struct reader_request *r,
     enum problem problem =
         replay_find_scoped(shard, r->patterns, r->pattern_count, begin, ret);
 
+    if (problem == PROBLEM_NONE && begin->kind == REPLAY_AFTER) {
+        hide_past(r, ret);
+    }
     /* The index can count a channel's events, but not those that match. */
     if (problem == PROBLEM_NONE && past && begin->kind == REPLAY_LAST &&
         r->filter != NULL && ret->stored_place > 0) {

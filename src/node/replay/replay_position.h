@@ -63,7 +63,8 @@ static inline bool replay_wait_covers(struct replay_wait wait, uint64_t place)
 
 struct replay_position {
     uint32_t mode;          /* enum replay_mode */
-    uint32_t only_retained; /* what had expired at since_place is not missed */
+    uint16_t only_retained; /* what had expired at since_place is not missed */
+    uint16_t hides_past;    /* the events up to since_place become a gap */
     uint64_t place;         /* the next to read; 0: a probe has yet to begin */
     union {
         /* Events behind it are due even in a namespace without history. */

@@ -150,7 +150,8 @@ static bool shares(const struct replay *replay)
     const struct subscription *s = replay->subscription;
 
     if (subscription_filter(s) == NULL || !s->format->live || replay->alone ||
-        replay->ahead || replay->allowed_place != 0) {
+        replay->position.hides_past || replay->ahead ||
+        replay->allowed_place != 0) {
         return false;
     }
     if (replay_is_searching(replay)) {

@@ -49,6 +49,8 @@ if (!second) {
         dataSource: api.addLambdaDataSource('hook', fn('Hook'))}});
 }
 cdk.Tags.of(stack).add('team', 'checkout');
+cdk.Tags.of(stack).add('weir:history', 'true',
+    {includeResourceTypes: ['AWS::AppSync::ChannelNamespace']});
 for (const [name, value] of Object.entries({Http: api.httpDns,
     Realtime: api.realtimeDns, Key: api.apiKeys.Default.attrApiKey,
     Custom: api.customHttpEndpoint})) {

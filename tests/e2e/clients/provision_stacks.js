@@ -30,6 +30,8 @@ function addStacks(stage) {
         runtime: lambda.Runtime.NODEJS_22_X, code: lambda.Code.fromInline('//'),
     }).addAlias('live'));
     api.addChannelNamespace('double', {code: appsync.Code.fromAsset(code)});
+    cdk.Tags.of(stage).add('weir:history', 'true',
+        {includeResourceTypes: ['AWS::AppSync::ChannelNamespace']});
     new appsync.GraphqlApi(main, 'Graph',
         {name: 'graph', definition: appsync.Definition.fromFile(schema)})
         .addDynamoDbDataSource('table', table);

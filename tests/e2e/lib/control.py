@@ -63,11 +63,13 @@ class Api:
 
     @classmethod
     def make(cls, node, config=None, name="test", namespace=None, **more):
-        """With the namespace chat."""
+        """With the namespace chat, which shows its history."""
         api = cls(node, do(node, "POST", "/v2/apis", {
             "name": name, "eventConfig": config or event_config("API_KEY"),
             **more})["api"]["apiId"], None)
-        do(node, "POST", api.namespaces, {"name": "chat", **(namespace or {})})
+        namespace = {"name": "chat", **(namespace or {})}
+        settings = {"history": True, **namespace.get("settings", {})}
+        do(node, "POST", api.namespaces, {**namespace, "settings": settings})
         api.key = do(node, "POST", api.keys, {})["apiKey"]["id"]
         return api
 
