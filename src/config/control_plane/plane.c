@@ -367,7 +367,7 @@ static void plane_report_without_host(const struct change *c)
 
 static bool has_joined(struct plane *p)
 {
-    p->joined |= p->ready && !p->reach.is_cut_off(p->reach.context);
+    p->joined |= p->ready && !p->server.is_cut_off(p->server.context);
     return p->joined;
 }
 
@@ -543,8 +543,7 @@ static int open_plane(void *context,
                       struct log *log,
                       struct registry *registry,
                       const uint8_t *token_secret,
-                      unsigned shard_count,
-                      struct server_reach reach,
+                      struct server_node node,
                       struct why *why)
 {
     static const struct bytes purpose = BYTES_LITERAL("weir listed keys 1");
@@ -554,8 +553,8 @@ static int open_plane(void *context,
 
     p->log = log;
     p->registry = registry;
-    p->node.shard_count = shard_count;
-    p->reach = reach;
+    p->node.shard_count = node.shard_count;
+    p->server = node;
     (void)registry_get(registry, FILE_KEY, &p->start_members);
     p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);
     crypto_generichash(seed,

@@ -37,7 +37,7 @@ struct plane {
     uint64_t logged_sum;    /* of the catalog */
     struct texts *warnings; /* if set, a file only adds to these */
     struct catalog base;    /* see struct plane_file_edit */
-    struct server_reach reach;
+    struct server_node server;
     bool ready;
     bool joined; /* it has been ready and not cut off, since its start */
 

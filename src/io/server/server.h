@@ -44,9 +44,10 @@ enum server_reload {
     SERVER_RELOAD_SAVED, /* a watched file has changed: nothing is deleted */
 };
 
-/* Tells whether the node has peers and reaches none of them. */
-struct server_reach {
-    bool (*is_cut_off)(void *context);
+/* What the control plane needs to know of its node. */
+struct server_node {
+    unsigned shard_count;
+    bool (*is_cut_off)(void *context); /* it has peers, and reaches none */
     void *context;
 };
 
@@ -60,8 +61,7 @@ struct server_plane {
                 struct log *log,
                 struct registry *registry,
                 const uint8_t *token_secret,
-                unsigned shard_count,
-                struct server_reach reach,
+                struct server_node node,
                 struct why *why);
 
     /* The current configuration, borrowed until the next call. */

@@ -282,13 +282,13 @@ static int open_catalog(struct server_common *c, struct why *why)
     struct config_snapshot *previous;
     size_t shortened;
     uint64_t edition = registry_edition(c->shared.registry);
-    int rc = plane->open(plane->context,
-                         c->log,
-                         c->shared.registry,
-                         c->token_secret,
-                         c->shard_count,
-                         (struct server_reach){server_common_is_cut_off, c},
-                         why);
+    int rc = plane->open(
+        plane->context,
+        c->log,
+        c->shared.registry,
+        c->token_secret,
+        (struct server_node){c->shard_count, server_common_is_cut_off, c},
+        why);
 
     if (rc != 0) {
         return rc;
