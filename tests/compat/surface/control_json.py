@@ -59,7 +59,8 @@ def resources(r):
 
 
 def stacks(r):
-    template = stack("chat", "gone")
+    template = stack("chat", "gone",
+                     Tags=[{"Key": "weir:history", "Value": "true"}])
     template["Resources"]["Ignored"] = {"Type": "AWS::SQS::Queue"}
     api = api_of(r.node, r.members("weir apply --json",
                                    apply(r.node, template)))
