@@ -39,7 +39,8 @@ static void as_grant(const struct jwt *token, struct bytes any_pattern)
         .claim = (char[]){"realm.groups"},
         .split = true,
         .patterns = {[RIGHT_HISTORY] = {(char *[]){own}, 1}}};
-    const struct auth_provider provider = {.mode =
+    const struct auth_provider provider = {.name = claim,
+                                           .mode =
                                                AUTH_AMAZON_COGNITO_USER_POOLS,
                                            .patterns = {{(char *[]){own}, 1}},
                                            .claims = {NULL, claim},
@@ -87,7 +88,8 @@ static void as_tenant(const struct jwt *token)
     static char issuer[] = "https://id.invalid/{tenant}/v2";
     static char own[] = "/t/${tenant}";
     static char all[] = "*";
-    const struct auth_provider provider = {.issuer = issuer,
+    const struct auth_provider provider = {.name = issuer,
+                                           .issuer = issuer,
                                            .tenants = {(char *[]){all}, 1},
                                            .patterns = {{(char *[]){own}, 1}},
                                            .within = {(char *[]){all}, 1}};
