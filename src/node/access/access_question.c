@@ -26,9 +26,6 @@
 /* A question overtakes less urgent ones that have waited less than this. */
 #define URGENT_MS 30000
 
-/* The time that an operator has to repair a new handler that fails. */
-#define REPAIR_MS 300000
-
 /* See defer_denial(). */
 #define DEFER_MS_MAX 10000
 #define DEFER_POLL_MS 50
@@ -52,9 +49,9 @@ struct access_question {
     uint32_t voided;       /* the parts for the next attempt */
     bool rechecked;        /* otherwise only renewed */
     bool extended;         /* the last cause was ACCESS_EXTENSION */
+    bool for_change;       /* see access_question_add_for_change() */
     uint32_t retry_ms;
-    uint64_t end_ms;    /* unless 0: it is denied, and ends by then */
-    uint64_t repair_ms; /* until then, every failure is retried */
+    uint64_t end_ms; /* unless 0: it is denied, and ends by then */
 
     /* Of this attempt. */
     uint32_t left;        /* the parts that are not asked yet */
@@ -124,9 +121,7 @@ static void free_lane(struct access_lane *lane)
 static void on_decided(struct pending_call *call)
 {
     struct access_question *q = list_entry(call, struct access_question, call);
-    bool retries =
-        q->access != NULL && call->problem == PROBLEM_HANDLER_FAILED &&
-        q->access->subscription->client->shard->now.mono_ms < q->repair_ms;
+    bool retries = q->for_change && call->problem == PROBLEM_HANDLER_FAILED;
 
     check(q->problem == PROBLEM_PENDING);
     q->table->answered = true;
@@ -174,16 +169,19 @@ void access_question_add(struct access *a,
     q->extended = cause == ACCESS_EXTENSION;
     if (cause > ACCESS_RENEWAL) {
         q->rechecked = true;
-        q->repair_ms = 0;
+        q->for_change = false;
         subscriber_suspend(a->subscription, SUSPEND_RECHECK);
     }
 }
 
 void access_question_add_for_change(struct access *a, uint32_t parts)
 {
+    /* A failure stays a denial for a recheck that is under way. */
+    bool awaits_recheck = a->question != NULL && a->question->rechecked &&
+                          !a->question->for_change;
+
     access_question_add(a, parts, ACCESS_RECHECK_ALL);
-    a->question->repair_ms =
-        a->subscription->client->shard->now.mono_ms + REPAIR_MS;
+    a->question->for_change = !awaits_recheck;
 }
 
 void access_question_cancel(struct access *a)
@@ -351,7 +349,7 @@ static void conclude(struct access_question *q, access_question_end *end)
             : (uint32_t)smaller(larger(2 * (uint64_t)q->retry_ms, RETRY_MS_MIN),
                                 RETRY_MS_MAX);
     /* A new handler may throw to deny, which must not delay other readers. */
-    if (q->retry_ms != RETRY_MS_MIN || q->repair_ms <= now_ms) {
+    if (q->retry_ms != RETRY_MS_MIN || !q->for_change) {
         q->lane->rest_ms = q->unsure == 0 ? 0 : now_ms + RETRY_MS_MIN;
     }
     if (q->voided != 0) {

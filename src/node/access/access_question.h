@@ -30,7 +30,7 @@ void access_question_add(struct access *a,
                          enum access_cause cause);
 
 /* A recheck for a new or changed handler. That may be a broken deployment, so
- * its failures are retried for a while before they count as denials. */
+ * its failures are retried like an outage, until a recheck asks as well. */
 void access_question_add_for_change(struct access *a, uint32_t parts);
 
 void access_question_cancel(struct access *a); /* it may have none */
