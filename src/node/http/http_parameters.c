@@ -89,11 +89,26 @@ static const struct parameter_rules routes[] = {
  * cache busters, analytics, proxies and AWS's signers add. */
 static bool is_from_a_tool(struct bytes name)
 {
-    static const char *const prefixes[] = {"_", "utm_", "x-", "evs_", "cache"};
-    static const char *const words[] = {
-        "t", "r", "v", "ts", "cb", "nocache", "rand", "random", "timestamp"};
+    static const char *const prefixes[] = {
+        "_", "utm_", "x-", "evs_", "cache", "ngsw-"};
+    static const char *const words[] = {"t",
+                                        "r",
+                                        "v",
+                                        "ts",
+                                        "cb",
+                                        "nocache",
+                                        "rand",
+                                        "random",
+                                        "timestamp",
+                                        "dpl",
+                                        "subscription-key",
+                                        "signature",
+                                        "key-pair-id"};
     bool found = name.len == 0 || (name.data[0] >= '0' && name.data[0] <= '9');
 
+    /* CloudFront's; in lower case, they could be meant as a restriction. */
+    found |=
+        bytes_equal_text(name, "Expires") || bytes_equal_text(name, "Policy");
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         found |= text_starts_nocase(name, prefixes[i]);
     }
