@@ -123,22 +123,13 @@ static int read_hook(struct compile_context *c,
     return *ret_source != NULL ? read_source(c, source, operation, n) : 0;
 }
 
-/* Whether a setting or a tag shows that the owner expects past events. */
+/* A limit on what is stored does not ask for it to be shown. */
 static bool asks_for_past(struct bytes spec,
                           const struct namespace_rules *rules)
 {
-    static const char *const tags[] = {
-        "weir:history", "weir:age_max", "weir:events_max", "weir:bytes_max"};
-    bool asks = rules->keep == NAMESPACE_KEEP_LATEST || rules->replay_ms > 0;
-
-    for (size_t i = 0; !asks && i < sizeof(tags) / sizeof(tags[0]); i++) {
-        const char *name = settings_json_tag_name(tags[i]);
-
-        asks =
-            json_value_find(json_value_find(spec, "tags"), tags[i]).len > 0 ||
-            json_value_find(json_value_find(spec, "settings"), name).len > 0;
-    }
-    return asks;
+    return rules->keep == NAMESPACE_KEEP_LATEST || rules->replay_ms > 0 ||
+           json_value_at(spec, "tags.weir:history").len > 0 ||
+           json_value_at(spec, "settings.history").len > 0;
 }
 
 static int read_namespace(
