@@ -392,7 +392,9 @@ static int read_config(const struct options *o, struct settings *s)
     settings_doubts_check(s, say_doubt);
     settings_doubts_cluster(s, say_doubt);
     say_users_to_fill(settings_doubts_users_to_fill(s));
-    plane_check((struct plane_source){s, &said}, &warnings);
+    if (plane_check((struct plane_source){s, &said}, &warnings, &why) != 0) {
+        return options_fail(o, &why);
+    }
     for (size_t i = 0; i < warnings.count; i++) {
         say_line("weir serve", "warning: %s", warnings.items[i]);
     }

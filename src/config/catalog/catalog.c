@@ -127,6 +127,11 @@ static struct resource *own_copy(struct catalog *c, const struct resource *r)
     return copy;
 }
 
+const struct resource *catalog_implied_api(void)
+{
+    return &implied[0];
+}
+
 void catalog_imply(struct catalog *c)
 {
     const struct resource *lone = catalog_same(c, &implied[1]);

@@ -68,6 +68,9 @@ void catalog_done(struct catalog *c);
 /* Add what is implied; and take it away where it no longer is. */
 void catalog_imply(struct catalog *c);
 
+/* The default API of a catalog that defines none. */
+const struct resource *catalog_implied_api(void);
+
 /* NULL: there is none. `api` counts only for what is in one. */
 const struct resource *catalog_find(const struct catalog *c,
                                     enum resource_kind kind,

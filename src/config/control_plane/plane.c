@@ -17,6 +17,7 @@
 #include "src/config/control_plane/plane_catalog.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
+#include "src/config/control_plane/plane_report.h"
 #include "src/config/load/load_catalog.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/template/export_template.h"
@@ -37,6 +38,9 @@
 
 /* In the registry: a byte, and the members that the node's file had last. */
 #define FILE_KEY ".file"
+
+/* A node that was cut off has its peers' changes this long after its return. */
+#define CATCH_UP_MS 5000
 
 /* One change, and what it is made with. */
 struct plane_work {
@@ -267,110 +271,6 @@ static struct plane_floors floors_of(const struct plane_work *w)
                    w->settings->server.log_thread.scrub_after_ms == 0};
 }
 
-/* The log events about changes of the catalog.
- * A line names a resource, and never shows its definition. */
-
-static void report(enum logger_event event,
-                   const struct resource *r,
-                   const char *reason)
-{
-    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
-
-    resource_describe(r, &name);
-    logger_line(event,
-                "resource=\"%.*s\" reason=\"%s\"",
-                (int)name.len,
-                (const char *)name.data,
-                reason);
-}
-
-/* Resources with data that a draft deletes, and one that a reload will. */
-static void plane_report_deleted(const struct catalog *c)
-{
-    for (size_t i = 0; i < c->former.count; i++) {
-        const struct resource *r = c->former.items[i];
-
-        if (plane_file_is_protected(r) && !r->changed &&
-            catalog_same(c, r) == NULL) {
-            report(LOGGER_CATALOG_DELETED,
-                   r,
-                   r->implied ? "it was implicit, and the API now has another "
-                                "namespace; declare it to keep it"
-                              : "a reload, a start or a request at this node");
-        }
-    }
-}
-
-static void plane_report_pending(const struct resource *r)
-{
-    report(LOGGER_CONFIG_DELETION_PENDING,
-           r,
-           "the file does not declare it; a reload or restart deletes it");
-}
-
-/* Resources of the node's file that the cluster defines differently. */
-static void plane_report_overruled(struct plane *p)
-{
-    const struct catalog_list *said = &p->file.declared->all;
-
-    catalog_follow(&p->catalog, p->registry);
-    for (size_t i = 0; i < said->count; i++) {
-        const struct resource *there =
-            catalog_same(&p->catalog, said->items[i]);
-
-        if (there == NULL || !bytes_equal(there->spec, said->items[i]->spec)) {
-            report(LOGGER_CONFIG_OVERRULED,
-                   said->items[i],
-                   there == NULL ? "the resource does not exist in the cluster"
-                                 : "the cluster has a different definition");
-        }
-    }
-}
-
-/* A new catalog, and its faults. */
-static void plane_report_changed(const struct plane *p, const struct catalog *c)
-{
-    logger_line(LOGGER_CATALOG_CHANGED,
-                "apis=%zu resources=%zu sum=%016" PRIx64,
-                p->config->api_count,
-                c->all.count,
-                c->sum);
-    for (size_t i = 0; i < p->config->error_count; i++) {
-        const struct config_error *e = p->config->errors[i];
-
-        if (!e->tolerated || e->of_engine) {
-            report(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
-        }
-    }
-    if (c->unread > 0) {
-        logger_line(
-            LOGGER_CATALOG_FAULT,
-            "resources=%zu reason=\"this release does not support them\"",
-            c->unread);
-    }
-}
-
-/* A new API that clients cannot reach by a host name.
- * CreateApi has no field for a note, so the log is where its caller can look.
- */
-static void plane_report_without_host(const struct change *c)
-{
-    const struct resource *api =
-        catalog_find(&c->catalog, RESOURCE_API, "", c->created_api);
-
-    if (api != NULL && change_needs_host(c, api)) {
-        logger_line(LOGGER_CATALOG_NO_HOST_NAME,
-                    "api=%s action=\"set admin.dns to *.DOMAIN\"",
-                    api->name);
-    }
-}
-
-static bool has_joined(struct plane *p)
-{
-    p->joined |= p->ready && !p->server.is_cut_off(p->server.context);
-    return p->joined;
-}
-
 static void keep(const struct plane_work *w, bool first)
 {
     CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
@@ -404,7 +304,6 @@ static int follow_file(struct plane_work *w,
                        struct why *why)
 {
     CLEANUP(texts_done) struct texts conflicts = {0};
-    struct plane *p = w->plane;
 
     if (!plane_file_follow(&w->change, edit, ret, &conflicts)) {
         (void)change_name_culprit(&w->change);
@@ -412,21 +311,44 @@ static int follow_file(struct plane_work *w,
     }
     for (size_t i = 0; i < conflicts.count; i++) {
         if (refuses_conflicts) {
-            return why_set(why, RC_MALFORMED, "%s", conflicts.items[i]);
+            return why_set(why, RC_EXISTS, "%s", conflicts.items[i]);
         }
-        if (p->warnings != NULL) {
-            (void)why_set(why, 0, "at a start, %s", conflicts.items[i]);
-            texts_add(p->warnings, bytes_text(why->text));
-        } else {
-            logger_line(
-                LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", conflicts.items[i]);
-        }
+        logger_line(
+            LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", conflicts.items[i]);
     }
     return !ret->overflowed
                ? 0
                : why_set(why,
                          RC_MALFORMED,
                          "the section names in the configuration are too long");
+}
+
+/* `before` and `now` are values of FILE_KEY. */
+static void keep_file(const struct plane_work *w,
+                      bool first,
+                      struct bytes before,
+                      struct bytes now,
+                      const struct catalog *said)
+{
+    struct plane *p = w->plane;
+    struct bytes members = bytes_from(before, !first);
+
+    if (w->settings->server.cell.catalog) {
+        plane_file_mark(p->registry, w->now_ms, members);
+        plane_file_mark(p->registry, w->now_ms, bytes_from(now, 1));
+    }
+    plane_file_remember(p->registry, w->now_ms, said);
+    if (w->change.catalog.changed.count > 0 || !bytes_equal(before, now)) {
+        if (w->tentative && p->settled_file.len == 0) {
+            buffer_append(&p->settled_file, before);
+        }
+        keep(w, first);
+        registry_put(p->registry, w->now_ms, FILE_KEY, now);
+        plane_file_release(p->registry, clock_now().wall_ms, members, said);
+    }
+    if (p->settled_file.len == 0) {
+        plane_file_forget(p->registry, w->now_ms, bytes_from(now, 1));
+    }
 }
 
 /* What a node says at its first start is no change, but a first configuration:
@@ -444,8 +366,9 @@ static int take_file(struct plane *p,
     bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
     struct bytes members = bytes_from(buffer_view(&before), !first);
     const struct plane_file_edit edit = {
-        members, &p->base, p->file.declared, &said};
-    bool refuses_conflicts = p->ready && cause == SERVER_RELOAD_ASKED;
+        members, p->registry, p->file.declared, &said};
+    bool asked = (p->ready || p->warnings) && cause == SERVER_RELOAD_ASKED;
+    int rc;
     struct change *c = &w.change;
 
     catalog_draft(&said, next.declared);
@@ -455,7 +378,8 @@ static int take_file(struct plane *p,
     w.node.shard_count = p->node.shard_count;
     w.node.revision = p->node.revision + 1;
     w.from_file = true;
-    w.tentative = !first && p->members_file != NULL && !has_joined(p);
+    w.tentative = !first && p->members_file != NULL &&
+                  (!p->ready || p->server.is_cut_off(p->server.context));
     if (check_format(&c->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }
@@ -463,8 +387,8 @@ static int take_file(struct plane *p,
     if (cause == SERVER_RELOAD_SAVED) {
         plane_file_retain(&c->catalog, members, &said, plane_report_pending);
     }
-    if (follow_file(&w, &edit, refuses_conflicts, &now, why) != 0) {
-        return RC_MALFORMED;
+    if ((rc = follow_file(&w, &edit, asked, &now, why)) != 0) {
+        return rc;
     }
     if (!first && !change_finish(c)) {
         (void)change_name_culprit(c);
@@ -478,17 +402,7 @@ static int take_file(struct plane *p,
         }
         return 0;
     }
-    if (next.settings->server.cell.catalog) {
-        plane_file_mark(p->registry, w.now_ms, members);
-        plane_file_mark(
-            p->registry, w.now_ms, bytes_from(buffer_view(&now), 1));
-    }
-    if (c->catalog.changed.count > 0 ||
-        !bytes_equal(buffer_view(&before), buffer_view(&now))) {
-        keep(&w, first);
-        registry_put(p->registry, w.now_ms, FILE_KEY, buffer_view(&now));
-        plane_file_release(p->registry, clock_now().wall_ms, members, &said);
-    }
+    keep_file(&w, first, buffer_view(&before), buffer_view(&now), &said);
     p->file = next;
     p->node = w.node;
     p->validated = w.validated;
@@ -496,26 +410,49 @@ static int take_file(struct plane *p,
     return 0;
 }
 
-/* A node that has heard its peers confirms the edits that it found at its
- * start, and merges those again that have lost. One that serves alone only
- * stamps them once more, so that they win over those of a later start. */
-static void settle(struct plane *p)
+/* Merge the tentative edits again, now with the peers' changes. */
+static void merge_again(struct plane *p)
 {
-    uint64_t now_ms = has_joined(p) ? clock_now().wall_ms : 0;
     struct why why;
 
-    plane_file_confirm(p->registry, now_ms, buffer_view(&p->unsettled));
-    if (p->joined && p->unsettled.len > 0 && p->start_members.len > 0) {
-        registry_put(
-            p->registry, now_ms, FILE_KEY, buffer_view(&p->start_members));
-        if (take_file(p, p->file, SERVER_RELOAD_SAVED, &why) != 0) {
-            logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
-        }
+    registry_put(p->registry, 0, FILE_KEY, buffer_view(&p->settled_file));
+    buffer_done(&p->settled_file);
+    if (take_file(p, p->file, SERVER_RELOAD_SAVED, &why) != 0) {
+        logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
     }
-    p->may_lose |= !p->joined && p->unsettled.len > 0;
+}
+
+/* A node that has heard its peers confirms the edits that it found at its
+ * start, and merges those again that have lost. One that serves alone only
+ * stamps its edits once more, so that they win over those of a later start. */
+static void settle(struct plane *p, bool at_start)
+{
+    bool heard = at_start && !p->server.is_cut_off(p->server.context);
+
+    plane_file_confirm(p->registry,
+                       heard ? clock_now().wall_ms : 0,
+                       buffer_view(&p->unsettled));
+    if (p->unsettled.len > 0) {
+        p->cut_off_ms = clock_now().mono_ms;
+    }
     buffer_wipe(&p->unsettled);
-    buffer_done(&p->start_members);
+    if (heard && p->settled_file.len > 0) {
+        merge_again(p);
+    }
     plane_report_overruled(p);
+}
+
+static void tick(void *context)
+{
+    struct plane *p = context;
+
+    if (!p->ready || p->server.is_cut_off(p->server.context)) {
+        p->cut_off_ms = clock_now().mono_ms;
+    } else if (p->settled_file.len > 0 &&
+               clock_now().mono_ms >= p->cut_off_ms + CATCH_UP_MS) {
+        merge_again(p);
+        plane_report_overruled(p);
+    }
 }
 
 int plane_take_file(struct plane *p,
@@ -526,7 +463,7 @@ int plane_take_file(struct plane *p,
     int rc = take_file(p, next, cause, why);
 
     if (rc == 0 && p->ready) {
-        settle(p);
+        settle(p, false);
     }
     return rc;
 }
@@ -535,7 +472,7 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
 {
     p->clients = at[at[SERVER_TLS].host[0] != '\0' ? SERVER_TLS : SERVER_PLAIN];
     p->ready = true;
-    settle(p);
+    settle(p, true);
 }
 
 /* All nodes of a cluster derive the same issuer. */
@@ -555,7 +492,6 @@ static int open_plane(void *context,
     p->registry = registry;
     p->node.shard_count = node.shard_count;
     p->server = node;
-    (void)registry_get(registry, FILE_KEY, &p->start_members);
     p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);
     crypto_generichash(seed,
                        sizeof(seed),
@@ -579,7 +515,6 @@ static struct config_snapshot *current_config(void *context)
     struct plane *p = context;
     struct why why;
 
-    (void)has_joined(p);
     refresh(p);
     if (p->catalog.sum == p->logged_sum) {
         return p->config;
@@ -588,9 +523,6 @@ static struct config_snapshot *current_config(void *context)
     if (check_format(&p->catalog, &why) == 0) {
         plane_report_changed(p, &p->catalog);
         plane_floors_note(p->registry, p->config);
-        if (p->may_lose) {
-            plane_report_overruled(p);
-        }
     } else {
         logger_line(
             LOGGER_CATALOG_FAULT,
@@ -957,7 +889,7 @@ void plane_init(struct plane *p, struct plane_source file)
 {
     *p = (struct plane){.file = file,
                         .node = settings_load_node(file.settings),
-                        .start_members.cap = REGISTRY_VALUE_BYTES_MAX,
+                        .settled_file.cap = REGISTRY_VALUE_BYTES_MAX,
                         .unsettled.cap = SIZE_MAX / 4};
 }
 
@@ -966,8 +898,7 @@ void plane_done(struct plane *p)
     config_snapshot_unref(p->config);
     config_snapshot_unref(p->validated);
     catalog_done(&p->catalog);
-    catalog_done(&p->base);
-    buffer_done(&p->start_members);
+    buffer_done(&p->settled_file);
     buffer_wipe(&p->unsettled);
     alloc_secret_free(p->issuer);
 }
@@ -977,6 +908,7 @@ struct server_plane plane_view(struct plane *p)
     return (struct server_plane){.context = p,
                                  .open = open_plane,
                                  .config = current_config,
+                                 .tick = tick,
                                  .answer = answer,
                                  .previous = previous_config};
 }

@@ -36,15 +36,14 @@ struct plane {
     struct config_snapshot *validated;
     uint64_t logged_sum;    /* of the catalog */
     struct texts *warnings; /* if set, a file only adds to these */
-    struct catalog base;    /* see struct plane_file_edit */
     struct server_node server;
     bool ready;
-    bool joined; /* it has been ready and not cut off, since its start */
 
-    /* Until it has joined, the file's edits give way to the peers' changes. */
-    struct buffer unsettled;     /* what those edits have stored */
-    struct buffer start_members; /* of the file before them, until `ready` */
-    bool may_lose;               /* one was made while the node served alone */
+    /* While the node starts or is cut off, an edit of the file is tentative: it
+     * gives way to the peers' changes, and is merged with them afterwards. */
+    struct buffer unsettled;    /* what the last such edit has stored */
+    struct buffer settled_file; /* the file's members before the first */
+    uint64_t cut_off_ms;        /* when the node was last cut off */
 };
 
 void plane_init(struct plane *p, struct plane_source file);
@@ -56,7 +55,8 @@ struct server_plane plane_view(struct plane *p);
 void plane_ready(struct plane *p, const struct address at[SERVER_PORTS]);
 
 /* The file is `next` now, which is borrowed in the other's place. RC_MALFORMED:
- * it does not go with what others have made, and all stays as it was. A file
+ * it does not go with what others have made, and all stays as it was.
+ * RC_EXISTS: the same, because an edit conflicts with the cluster's. A file
  * that was merely saved is taken without the sections that conflict with the
  * cluster's, because its other edits may withdraw a credential. */
 int plane_take_file(struct plane *p,

@@ -27,21 +27,23 @@ static int compare(struct plane *p, struct why *why)
     return plane_take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 
-void plane_check(struct plane_source file, struct texts *ret_warnings)
+int plane_check(struct plane_source file,
+                struct texts *ret_warnings,
+                struct why *why)
 {
     struct plane p;
-    struct why why;
     int rc;
 
     plane_init(&p, file);
     p.registry = registry_new(0, (struct guard){0});
     p.node.shard_count = 1;
     p.warnings = ret_warnings;
-    rc = compare(&p, &why);
-    if (rc != 0) {
-        (void)why_wrap(&why, rc, "cannot tell whether events would be lost");
-        texts_add(ret_warnings, bytes_text(why.text));
+    rc = compare(&p, why);
+    if (rc != 0 && rc != RC_EXISTS) {
+        (void)why_wrap(why, rc, "cannot tell whether events would be lost");
+        texts_add(ret_warnings, bytes_text(why->text));
     }
     plane_done(&p);
     registry_free(p.registry);
+    return rc == RC_EXISTS ? rc : 0;
 }

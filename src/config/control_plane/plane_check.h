@@ -6,7 +6,11 @@
 
 #include "src/config/control_plane/plane.h"
 
-/* Add a sentence for each loss, or for why it cannot be determined. */
-void plane_check(struct plane_source file, struct texts *ret_warnings);
+/* Add a sentence for each loss, or for why it cannot be determined.
+ * RC_EXISTS: a start would leave out an edit, which conflicts with a change
+ * that was made elsewhere. */
+[[nodiscard]] int plane_check(struct plane_source file,
+                              struct texts *ret_warnings,
+                              struct why *why);
 
 #endif

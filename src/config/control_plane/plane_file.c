@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_walk.h"
 #include "src/config/catalog/member.h"
@@ -14,10 +15,14 @@
 #include "src/node/config/undeclared.h"
 #include "src/node/erasure/floor.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 /* In the registry: a u64 for each limit of plane_file_limits(). */
 #define LIMITS_KEY ".log-limits"
+
+/* In the registry, followed by a member's sum: the spec that has that sum. */
+#define BASE_PREFIX ".defined/"
 
 /* A provider is at this depth of an API's spec: settings, auth.oidc, NAME. The
  * objects above it only group settings, so a missing one counts as empty. */
@@ -84,25 +89,48 @@ void plane_file_retain(const struct catalog *now,
     }
 }
 
-/* Keep in `base` the definitions of `members` that it or `from` has. */
-static void recall(struct catalog *base,
-                   struct bytes members,
-                   const struct catalog *from)
+static const char *base_key(uint64_t sum, char ret[REGISTRY_KEY_BYTES_MAX])
 {
-    struct catalog known = {0};
-    struct member_entry m;
+    (void)snprintf(ret, REGISTRY_KEY_BYTES_MAX, BASE_PREFIX "%016" PRIx64, sum);
+    return ret;
+}
 
-    while (member_next(&members, &m)) {
-        const struct resource *r = catalog_same(from, &m.resource);
+void plane_file_remember(struct registry *registry,
+                         uint64_t wall_ms,
+                         const struct catalog *said)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
 
-        r = member_stands(&m, r) ? r : catalog_same(base, &m.resource);
-        if (member_stands(&m, r)) {
-            (void)catalog_put(&known, r);
+    for (size_t i = 0; i < said->all.count; i++) {
+        struct bytes spec = said->all.items[i]->spec;
+
+        if (spec.len <= REGISTRY_VALUE_BYTES_MAX &&
+            registry_get(registry, base_key(hash_name(spec), key), NULL) == 0) {
+            registry_put(registry, wall_ms, key, spec);
         }
     }
-    catalog_imply(&known); /* a new `auth` section edits the implied API */
-    catalog_done(base);
-    *base = known;
+}
+
+void plane_file_forget(struct registry *registry,
+                       uint64_t wall_ms,
+                       struct bytes members)
+{
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct member_entry m;
+    uint64_t sum;
+
+    while (registry_next(registry, BASE_PREFIX, name)) {
+        bool needed = !text_hex_u64(bytes_text(name), &sum);
+
+        for (struct bytes rest = members; !needed && member_next(&rest, &m);) {
+            needed = m.sum == sum;
+        }
+        if (!needed) {
+            registry_put(
+                registry, wall_ms, base_key(sum, key), bytes_of(NULL, 0));
+        }
+    }
 }
 
 static bool is_object(struct bytes value)
@@ -189,8 +217,9 @@ static bool resolve(const struct catalog *now,
                     const struct resource *r,
                     struct buffer *ret)
 {
+    CLEANUP(buffer_wipe) struct buffer base = {.cap = REGISTRY_VALUE_BYTES_MAX};
     const struct resource *there = catalog_same(now, r);
-    const struct resource *base = catalog_same(edit->base, r);
+    char key[REGISTRY_KEY_BYTES_MAX];
 
     /* A sink is hidden, and not deleted, while its API does not exist. */
     bool is_new =
@@ -204,13 +233,14 @@ static bool resolve(const struct catalog *now,
         buffer_append(ret, r->spec);
         return true;
     }
+    if (previous != NULL) {
+        (void)registry_get(edit->registry, base_key(previous->sum, key), &base);
+    } else if (r->kind == RESOURCE_API) {
+        buffer_append(&base, catalog_implied_api()->spec);
+    }
     return there != NULL && strcmp(there->api, r->api) == 0 &&
-           (previous == NULL || member_stands(previous, base)) &&
-           merge(base != NULL ? base->spec : bytes_of(NULL, 0),
-                 r->spec,
-                 there->spec,
-                 0,
-                 ret) &&
+           (previous == NULL || base.len > 0) &&
+           merge(buffer_view(&base), r->spec, there->spec, 0, ret) &&
            !ret->overflowed;
 }
 
@@ -218,8 +248,9 @@ static void add_conflict(const struct resource *r, struct texts *list)
 {
     struct why why = {
         "the edit is not applied, because it could undo a change that was made "
-        "elsewhere; make the file match the cluster (see 'weir diff FILE'), "
-        "reload it and edit it again, or enforce it with 'weir apply FILE'"};
+        "elsewhere; give the file the cluster's values (see 'weir export "
+        "--secrets'), reload it, and edit it again, or run 'weir apply FILE' "
+        "to replace those values, including any newer secret"};
 
     if (r->kind == RESOURCE_API) {
         (void)why_wrap(&why, RC_MALFORMED, "the sections auth and cors");
@@ -233,6 +264,35 @@ static void add_conflict(const struct resource *r, struct texts *list)
     texts_add(list, bytes_text(why.text));
 }
 
+/* The file has lost its last setting of `auth` and `cors`. If the cluster has
+ * changed the API meanwhile, that is an edit like any other, so that a removed
+ * provider does not stay in silence. False: the change has a fault. */
+static bool follow_removed_api(struct change *c,
+                               const struct plane_file_edit *edit,
+                               const struct member_entry *old,
+                               struct buffer *ret,
+                               struct texts *ret_conflicts)
+{
+    CLEANUP(buffer_wipe) struct buffer spec = {.cap = SHAPE_BYTES_MAX};
+    const struct resource *there = catalog_same(&c->catalog, &old->resource);
+    struct resource bare = *catalog_implied_api();
+
+    if (there == NULL || there->implied || there->stack[0] != '\0') {
+        return true;
+    }
+    if (!resolve(&c->catalog, edit, old, &bare, &spec)) {
+        add_conflict(&bare, ret_conflicts);
+        member_put(old, ret);
+        return true;
+    }
+    bare = (struct resource){.kind = RESOURCE_API,
+                             .api = "",
+                             .name = bare.name,
+                             .stack = "",
+                             .spec = buffer_view(&spec)};
+    return change_put(c, &bare) != NULL;
+}
+
 bool plane_file_follow(struct change *c,
                        const struct plane_file_edit *edit,
                        struct buffer *ret,
@@ -242,8 +302,6 @@ bool plane_file_follow(struct change *c,
     const struct catalog *said = edit->said;
     struct member_entry old;
 
-    recall(edit->base, edit->before, &c->catalog);
-    recall(edit->base, edit->before, edit->last);
     member_index(edit->before, &index);
     for (size_t i = 0; i < said->all.count; i++) {
         CLEANUP(buffer_wipe) struct buffer spec = {.cap = SHAPE_BYTES_MAX};
@@ -282,6 +340,10 @@ bool plane_file_follow(struct change *c,
 
         if (there != NULL) {
             catalog_remove(&c->catalog, there);
+        } else if (old.resource.kind == RESOURCE_API &&
+                   catalog_same(said, &old.resource) == NULL &&
+                   !follow_removed_api(c, edit, &old, ret, ret_conflicts)) {
+            return false;
         }
     }
     return true;

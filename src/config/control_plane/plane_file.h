@@ -16,12 +16,8 @@
 struct settings;
 
 struct plane_file_edit {
-    struct bytes before; /* the members that the file had (member.h) */
-
-    /* Their definitions, which plane_file_follow() keeps here between calls.
-     * The registry has only their hashes, so after a start one is missing if
-     * both the file and the stored catalog differ from it. */
-    struct catalog *base;
+    struct bytes before;        /* the members that the file had (member.h) */
+    struct registry *registry;  /* see plane_file_remember() */
     const struct catalog *last; /* the file when this process last read it */
     const struct catalog *said; /* the file now */
 };
@@ -34,6 +30,19 @@ bool plane_file_follow(struct change *c,
                        const struct plane_file_edit *edit,
                        struct buffer *ret,
                        struct texts *ret_conflicts);
+
+/* A member has only the hash of its definition, but a merge needs the
+ * definition itself, also after a restart. So the node keeps that of each
+ * section in keys of its own. An edit of an outdated section is a conflict if
+ * its key is missing, as after an upgrade or for a very large section. */
+void plane_file_remember(struct registry *registry,
+                         uint64_t wall_ms,
+                         const struct catalog *said);
+
+/* Remove the definitions that none of `members` has. */
+void plane_file_forget(struct registry *registry,
+                       uint64_t wall_ms,
+                       struct bytes members);
 
 /* Store those of `changes` (registry_put_all()) that are still in effect again,
  * with a later stamp. */

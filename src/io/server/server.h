@@ -64,6 +64,9 @@ struct server_plane {
                 struct server_node node,
                 struct why *why);
 
+    /* Called from time to time. It may write the registry. */
+    void (*tick)(void *context);
+
     /* The current configuration, borrowed until the next call. */
     struct config_snapshot *(*config)(void *context);
 

@@ -211,6 +211,7 @@ static void on_timer(uv_timer_t *timer)
     metrics_set(c->server_metrics, resume_evicted, resumes.evicted);
     server_common_check_javascript(c);
     server_shared_check(&c->shared);
+    c->options->plane.tick(c->options->plane.context);
 }
 
 void server_limits_watch(struct server_limits *l,
