@@ -225,7 +225,7 @@ TAP_CASE(a_new_handler_takes_steps_and_an_allowed_reader_misses_nothing)
     end(&c);
 }
 
-TAP_CASE(a_new_handlers_failures_are_denials_only_after_five_minutes)
+TAP_CASE(a_new_handlers_failures_are_denials_only_in_a_recheck)
 {
     struct crowd c;
 
@@ -233,10 +233,11 @@ TAP_CASE(a_new_handlers_failures_are_denials_only_after_five_minutes)
     add_handler(&c);
     publish(&c);
     respond(&c, 403);
-    c.w->now.mono_ms += 299000;
+    c.w->now.mono_ms += 301000;
     respond(&c, 403);
     tap_equal(c.w->metrics.subscriptions_suspended, READERS);
     each_gets(&c, "\"ka\"");
+    recheck(&c, "/other/*");
     c.w->now.mono_ms += 2000;
     respond(&c, 403);
     each_gets(&c, "\"subscribe_error\"");
