@@ -15,7 +15,7 @@ from lib.http import Http
 from lib.node import directory
 from lib.ports import free_port
 from lib.stream import Closed
-from lib.tap import equal, true, until
+from lib.tap import equal, true, until_equal
 from lib.timeouts import RESPONSE_S
 
 EXAMPLES = TOP / "contrib/proxies"
@@ -87,14 +87,15 @@ def haproxy(cluster, at, port):
 
 
 def caddy(cluster, at, port):
-    """It makes its certificate by itself here as well, and says nothing of it
-    to the system."""
+    """Caddy gets a certificate, because it waits a minute if it fails to issue
+    its own. whole_caddy.test covers the certificates that it issues."""
+    pem = certificate(cluster, at)
+    site = f":{port} {{\nbind 127.0.0.1\ntls {pem} {pem}"
     file = example("Caddyfile", cluster, at, {
-        "\n(weir_nodes) {": "\n{\nadmin off\nskip_install_trust\n"
-                            "auto_https disable_redirects\n"
+        "\n(weir_nodes) {": "\n{\nadmin off\nauto_https off\n"
                             f"storage file_system {at}\n}}\n(weir_nodes) {{",
-        "\nevents.example.com {": f"\nhttps://localhost:{port} {{",
-        "\napp.example.com {": f"\nhttps://app.example.com:{port} {{"})
+        "\nevents.example.com {": f"\nhttps://localhost{site}",
+        "\napp.example.com {": f"\nhttps://app.example.com{site}"})
     return ["run", "--adapter", "caddyfile", "--config", file]
 
 
@@ -139,16 +140,21 @@ class Proxy(Client):
                 env=os.environ | {"HOME": str(self.path)},
                 stdout=said, stderr=said)
         tap.AT_END.insert(0, self.stop)
-        until(self.serves, f"{program} serves")
+        until_equal(self.readiness, 200, f"/readyz through {program}")
 
-    def serves(self):
-        equal(self.process.poll(), None, "its status, having said " +
-              (self.path / "said").read_text()[-1000:])
+    def readiness(self):
+        """200, or what went wrong together with the end of the proxy's log."""
+        log = (self.path / "said").read_text()[-2000:]
+        equal(self.process.poll(), None, f"its status, having said {log}")
         try:
             with Http(self) as http:
-                return http.ask("GET", "/readyz").status == 200
-        except (OSError, Closed):
-            return False
+                outcome = http.ask("GET", "/readyz").status
+        except (OSError, Closed) as error:
+            outcome = error
+        return outcome if outcome == 200 else f"{outcome!r}; its log: {log}"
+
+    def serves(self):
+        return self.readiness() == 200
 
     def stop(self):
         self.process.terminate()
@@ -159,8 +165,7 @@ class Proxy(Client):
         return self.node.key()
 
     def ca_file(self):
-        own = self.path / "pki/authorities/local/root.crt"
-        return own if own.exists() else self.node.path / "dev/ca.pem"
+        return self.node.path / "dev/ca.pem"
 
     def tls_context(self):
         return ssl.create_default_context(cafile=self.ca_file())
