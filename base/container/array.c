@@ -59,3 +59,8 @@ void array_sort_u64(uint64_t *array, size_t count)
 {
     qsort(array, count, sizeof(array[0]), compare);
 }
+
+bool array_search_u64(const uint64_t *array, size_t count, uint64_t value)
+{
+    return bsearch(&value, array, count, sizeof(array[0]), compare) != NULL;
+}

@@ -34,4 +34,7 @@ bool array_has_u64(const uint64_t *array, size_t count, uint64_t value);
 /* Sort in ascending order. */
 void array_sort_u64(uint64_t *array, size_t count);
 
+/* As array_has_u64(), in logarithmic time, after array_sort_u64(). */
+bool array_search_u64(const uint64_t *array, size_t count, uint64_t value);
+
 #endif

@@ -34,6 +34,17 @@ TAP_CASE(an_array_sorts_numbers_as_unsigned)
     tap_check(memcmp(a, (uint64_t[]){0, 5, 5, UINT64_MAX}, sizeof(a)) == 0);
 }
 
+TAP_CASE(a_sorted_array_is_searched_up_to_its_count)
+{
+    const uint64_t a[] = {0, 5, 5, UINT64_MAX};
+
+    for (size_t i = 0; i < 4; i++) {
+        tap_check(array_search_u64(a, 4, a[i]));
+    }
+    tap_check(!array_search_u64(a, 4, 6) && !array_search_u64(a, 0, 0));
+    tap_check(!array_search_u64(a, 3, UINT64_MAX));
+}
+
 TAP_CASE(an_array_keeps_its_elements_as_it_grows)
 {
     uint64_t *a = NULL;

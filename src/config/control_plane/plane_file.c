@@ -3,6 +3,7 @@
 #include "src/config/control_plane/plane_file.h"
 
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
@@ -117,16 +118,20 @@ void plane_file_forget(struct registry *registry,
 {
     char name[REGISTRY_KEY_BYTES_MAX] = "";
     char key[REGISTRY_KEY_BYTES_MAX];
+    size_t capacity = 0;
+    size_t count = 0;
+    AUTO_FREE uint64_t *sums = array_grow(NULL, 0, &capacity, sizeof(*sums));
     struct member_entry m;
     uint64_t sum;
 
+    while (member_next(&members, &m)) {
+        sums = ARRAY_GROW(sums, count, &capacity);
+        sums[count++] = m.sum;
+    }
+    array_sort_u64(sums, count);
     while (registry_next(registry, BASE_PREFIX, name)) {
-        bool needed = !text_hex_u64(bytes_text(name), &sum);
-
-        for (struct bytes rest = members; !needed && member_next(&rest, &m);) {
-            needed = m.sum == sum;
-        }
-        if (!needed) {
+        if (text_hex_u64(bytes_text(name), &sum) &&
+            !array_search_u64(sums, count, sum)) {
             registry_put(
                 registry, wall_ms, base_key(sum, key), bytes_of(NULL, 0));
         }
