@@ -350,8 +350,8 @@ paths:
       tags: [events]
       summary: Exchange a credential for a stream token
       description: The token has the credential's subscribe permissions, and
-        opens event streams on any node. An open one outlives it. A query is
-        refused, except for the parameters of cache busters and proxies.
+        opens event streams on any node. An open one outlives it. A query
+        parameter that would restrict it, such as channel or ttl, is refused.
       requestBody:
         content:
           application/json:

@@ -2,7 +2,6 @@
 /* A route's own code reads the values, and relies on the checks here. */
 #include "src/node/http/http_parameters.h"
 
-#include "base/text.h"
 #include "proto/appsync/option_name.h"
 #include "proto/appsync/query.h"
 #include "src/node/client/client.h"
@@ -18,10 +17,12 @@
 #define ONLY_WEBSOCKET "only a subscription on a WebSocket has it"
 #define WHOLE_LIST "the response lists all members of the channel"
 #define OWN_CREDENTIAL "the response is about the request's own credential"
+#define ALL_RIGHTS "a token has all subscribe permissions of its credential"
+#define IN_BODY "a token's lifetime belongs in the body, as 'seconds'"
 
 struct parameter_rules {
     const char *path;
-    const struct option_name *names; /* NULL: the route has no parameters */
+    const struct option_name *names;
     const char *flags[7];
 };
 
@@ -82,41 +83,44 @@ static const struct parameter_rules routes[] = {
     {"/cluster/urls",
      (const struct option_name[]){{"channel", NULL}, {0}},
      {NULL}},
-    {"/event/token", NULL, {NULL}},
+    {"/event/token",
+     (const struct option_name[]){
+         {"channel", ALL_RIGHTS},
+         {"namespace", ALL_RIGHTS},
+         {"pattern", ALL_RIGHTS},
+         {"topic", ALL_RIGHTS},
+         {"room", ALL_RIGHTS},
+         {"subscribe", ALL_RIGHTS},
+         {"history", ALL_RIGHTS},
+         {"presence", ALL_RIGHTS},
+         {"within", ALL_RIGHTS},
+         {"only", ALL_RIGHTS},
+         {"allow", ALL_RIGHTS},
+         {"scope", ALL_RIGHTS},
+         {"permissions", ALL_RIGHTS},
+         {"rights", ALL_RIGHTS},
+         {"role", ALL_RIGHTS},
+         {"filter", ALL_RIGHTS},
+         {"notBefore", ALL_RIGHTS},
+         {"user", ALL_RIGHTS},
+         {"sub", ALL_RIGHTS},
+         {"seconds", IN_BODY},
+         {"minutes", IN_BODY},
+         {"ttl", IN_BODY},
+         {"exp", IN_BODY},
+         {"expires", IN_BODY},
+         {"expiry", IN_BODY},
+         {"expiresIn", IN_BODY},
+         {"expiresAt", IN_BODY},
+         {"lifetime", IN_BODY},
+         {"duration", IN_BODY},
+         {"maxAge", IN_BODY},
+         {"max_age", IN_BODY},
+         {"until", IN_BODY},
+         {"Expires", NULL}, /* of a signed CloudFront URL */
+         {0}},
+     {NULL}},
 };
-
-/* A restriction of a token could have any name. So that route accepts only what
- * cache busters, analytics, proxies and AWS's signers add. */
-static bool is_from_a_tool(struct bytes name)
-{
-    static const char *const prefixes[] = {
-        "_", "utm_", "x-", "evs_", "cache", "ngsw-"};
-    static const char *const words[] = {"t",
-                                        "r",
-                                        "v",
-                                        "ts",
-                                        "cb",
-                                        "nocache",
-                                        "rand",
-                                        "random",
-                                        "timestamp",
-                                        "dpl",
-                                        "subscription-key",
-                                        "signature",
-                                        "key-pair-id"};
-    bool found = name.len == 0 || (name.data[0] >= '0' && name.data[0] <= '9');
-
-    /* CloudFront's; in lower case, they could be meant as a restriction. */
-    found |=
-        bytes_equal_text(name, "Expires") || bytes_equal_text(name, "Policy");
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        found |= text_starts_nocase(name, prefixes[i]);
-    }
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        found |= bytes_equal_nocase(name, words[i]);
-    }
-    return found;
-}
 
 static bool explain(struct problem_words *ret,
                     const char *subject,
@@ -132,14 +136,6 @@ static bool is_wrong(const struct parameter_rules *rules,
                      struct bytes value,
                      struct problem_words *ret)
 {
-    if (rules->names == NULL) {
-        return !is_from_a_tool(name) &&
-               explain(ret,
-                       "A token request",
-                       "takes no query: the token has all subscribe "
-                       "permissions of its credential, and its lifetime "
-                       "belongs in the body, as 'seconds'");
-    }
     for (const char *const *flag = rules->flags; *flag != NULL; flag++) {
         if (bytes_equal_text(name, *flag)) {
             return !query_is_true(value) && !query_is_false(value) &&
@@ -167,18 +163,20 @@ bool http_parameters_are_wrong(struct client *c, struct problem_words *ret)
 {
     struct bytes rest = http_request_query(c->request);
     const struct parameter_rules *rules = rest.len > 0 ? find_rules(c) : NULL;
+    size_t channels = 0;
     size_t count = 0;
 
     for (struct bytes pair; rules != NULL && bytes_split(&rest, '&', &pair);) {
         struct bytes value = pair;
         struct bytes name = pair;
 
-        /* A raw publish has up to 1,000 of these. */
-        if (rules->names != NULL &&
-            bytes_starts_with(pair, bytes_text("channel="))) {
+        /* A raw publish has up to 1,000 of these, so one stands for all. */
+        if (!bytes_starts_with(pair, bytes_text("channel="))) {
+            count++;
+        } else if (channels++ > 0) {
             continue;
         }
-        if (++count > PARAMETERS_MAX) {
+        if (count > PARAMETERS_MAX) {
             return explain(ret, "The query", "has too many parameters");
         }
         /* A parameter that cannot be decoded is checked as it was sent. */
