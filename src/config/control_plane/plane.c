@@ -39,6 +39,9 @@
 /* In the registry: a byte, and the members that the node's file had last. */
 #define FILE_KEY ".file"
 
+/* What FILE_KEY had before the first tentative edit, while there are any. */
+#define SETTLED_KEY ".file-settled"
+
 /* A node that was cut off has its peers' changes this long after its return. */
 #define CATCH_UP_MS 5000
 
@@ -271,6 +274,11 @@ static struct plane_floors floors_of(const struct plane_work *w)
                    w->settings->server.log_thread.scrub_after_ms == 0};
 }
 
+static bool has_tentative_edits(const struct plane *p)
+{
+    return registry_get(p->registry, SETTLED_KEY, NULL) != 0;
+}
+
 static void keep(const struct plane_work *w, bool first)
 {
     CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
@@ -293,6 +301,7 @@ static void keep(const struct plane_work *w, bool first)
                      w->tentative ? 0 : w->now_ms,
                      buffer_view(&changes),
                      first);
+    p->has_written = true;
     plane_report_deleted(&w->change.catalog);
 }
 
@@ -339,14 +348,14 @@ static void keep_file(const struct plane_work *w,
     }
     plane_file_remember(p->registry, w->now_ms, said);
     if (w->change.catalog.changed.count > 0 || !bytes_equal(before, now)) {
-        if (w->tentative && p->settled_file.len == 0) {
-            buffer_append(&p->settled_file, before);
+        if (w->tentative && !has_tentative_edits(p)) {
+            registry_put(p->registry, w->now_ms, SETTLED_KEY, before);
         }
         keep(w, first);
         registry_put(p->registry, w->now_ms, FILE_KEY, now);
         plane_file_release(p->registry, clock_now().wall_ms, members, said);
     }
-    if (p->settled_file.len == 0) {
+    if (!has_tentative_edits(p)) {
         plane_file_forget(p->registry, w->now_ms, bytes_from(now, 1));
     }
 }
@@ -356,6 +365,7 @@ static void keep_file(const struct plane_work *w,
 static int take_file(struct plane *p,
                      struct plane_source next,
                      enum server_reload cause,
+                     bool tentative,
                      struct why *why)
 {
     CLEANUP(buffer_done)
@@ -378,8 +388,7 @@ static int take_file(struct plane *p,
     w.node.shard_count = p->node.shard_count;
     w.node.revision = p->node.revision + 1;
     w.from_file = true;
-    w.tentative = !first && p->members_file != NULL &&
-                  (!p->ready || p->server.is_cut_off(p->server.context));
+    w.tentative = tentative && !first && p->members_file != NULL;
     if (check_format(&c->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }
@@ -410,16 +419,28 @@ static int take_file(struct plane *p,
     return 0;
 }
 
-/* Merge the tentative edits again, now with the peers' changes. */
-static void merge_again(struct plane *p)
+static bool is_out_of_touch(const struct plane *p)
 {
+    return !p->ready || p->server.is_cut_off(p->server.context);
+}
+
+/* Merge the tentative edits again, now with the peers' changes. They stay
+ * `tentative` while more of those may come. */
+static void merge_again(struct plane *p, bool tentative)
+{
+    CLEANUP(buffer_done)
+    struct buffer settled = {.cap = REGISTRY_VALUE_BYTES_MAX};
     struct why why;
 
-    registry_put(p->registry, 0, FILE_KEY, buffer_view(&p->settled_file));
-    buffer_done(&p->settled_file);
-    if (take_file(p, p->file, SERVER_RELOAD_SAVED, &why) != 0) {
+    if (registry_get(p->registry, SETTLED_KEY, &settled) == 0) {
+        return;
+    }
+    registry_put(p->registry, 0, FILE_KEY, buffer_view(&settled));
+    registry_put(p->registry, 0, SETTLED_KEY, bytes_of(NULL, 0));
+    if (take_file(p, p->file, SERVER_RELOAD_SAVED, tentative, &why) != 0) {
         logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
     }
+    buffer_wipe(&p->unsettled);
 }
 
 /* A node that has heard its peers confirms the edits that it found at its
@@ -427,7 +448,7 @@ static void merge_again(struct plane *p)
  * stamps its edits once more, so that they win over those of a later start. */
 static void settle(struct plane *p, bool at_start)
 {
-    bool heard = at_start && !p->server.is_cut_off(p->server.context);
+    bool heard = at_start && !is_out_of_touch(p);
 
     plane_file_confirm(p->registry,
                        heard ? clock_now().wall_ms : 0,
@@ -436,8 +457,8 @@ static void settle(struct plane *p, bool at_start)
         p->cut_off_ms = clock_now().mono_ms;
     }
     buffer_wipe(&p->unsettled);
-    if (heard && p->settled_file.len > 0) {
-        merge_again(p);
+    if (heard) {
+        merge_again(p, false);
     }
     plane_report_overruled(p);
 }
@@ -446,11 +467,11 @@ static void tick(void *context)
 {
     struct plane *p = context;
 
-    if (!p->ready || p->server.is_cut_off(p->server.context)) {
+    if (is_out_of_touch(p)) {
         p->cut_off_ms = clock_now().mono_ms;
-    } else if (p->settled_file.len > 0 &&
+    } else if (has_tentative_edits(p) &&
                clock_now().mono_ms >= p->cut_off_ms + CATCH_UP_MS) {
-        merge_again(p);
+        merge_again(p, false);
         plane_report_overruled(p);
     }
 }
@@ -460,7 +481,7 @@ int plane_take_file(struct plane *p,
                     enum server_reload cause,
                     struct why *why)
 {
-    int rc = take_file(p, next, cause, why);
+    int rc = take_file(p, next, cause, is_out_of_touch(p), why);
 
     if (rc == 0 && p->ready) {
         settle(p, false);
@@ -502,7 +523,7 @@ static int open_plane(void *context,
     crypto_sign_seed_keypair(public_key, p->issuer, seed);
     sodium_memzero(seed, sizeof(seed));
     plane_file_limits(registry, p->file.settings, NULL);
-    return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
+    return take_file(p, p->file, SERVER_RELOAD_ASKED, true, why);
 }
 
 static struct config_snapshot *previous_config(void *context)
@@ -516,6 +537,14 @@ static struct config_snapshot *current_config(void *context)
     struct why why;
 
     refresh(p);
+
+    /* A peer's change may have undone a tentative edit, such as a new secret.
+     * No shard gets the configuration without that edit. */
+    if (p->catalog.sum != p->logged_sum && p->ready && !p->has_written) {
+        merge_again(p, true);
+        refresh(p);
+    }
+    p->has_written = false;
     if (p->catalog.sum == p->logged_sum) {
         return p->config;
     }
@@ -889,7 +918,6 @@ void plane_init(struct plane *p, struct plane_source file)
 {
     *p = (struct plane){.file = file,
                         .node = settings_load_node(file.settings),
-                        .settled_file.cap = REGISTRY_VALUE_BYTES_MAX,
                         .unsettled.cap = SIZE_MAX / 4};
 }
 
@@ -898,7 +926,6 @@ void plane_done(struct plane *p)
     config_snapshot_unref(p->config);
     config_snapshot_unref(p->validated);
     catalog_done(&p->catalog);
-    buffer_done(&p->settled_file);
     buffer_wipe(&p->unsettled);
     alloc_secret_free(p->issuer);
 }

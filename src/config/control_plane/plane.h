@@ -41,9 +41,9 @@ struct plane {
 
     /* While the node starts or is cut off, an edit of the file is tentative: it
      * gives way to the peers' changes, and is merged with them afterwards. */
-    struct buffer unsettled;    /* what the last such edit has stored */
-    struct buffer settled_file; /* the file's members before the first */
-    uint64_t cut_off_ms;        /* when the node was last cut off */
+    struct buffer unsettled; /* what the last such edit has stored */
+    uint64_t cut_off_ms;     /* when the node was last cut off */
+    bool has_written;        /* the catalog's latest change is this node's */
 };
 
 void plane_init(struct plane *p, struct plane_source file);

@@ -29,6 +29,8 @@
  * objects above it only group settings, so a missing one counts as empty. */
 #define PROVIDER_DEPTH 3
 
+#define SETTING_BYTES_MAX 64 /* of a name in a message */
+
 /* The resource of `now` that goes with the member `old`, or NULL. */
 static const struct resource *dropped(const struct catalog *now,
                                       const struct member_entry *old,
@@ -161,12 +163,13 @@ static bool is_same(const struct resource *a, const struct resource *b)
 }
 
 /* Append the object `cluster`, with the changes from `base` to `file`. A value
- * that is missing has length 0. False: both have changed the same setting. */
+ * that is missing has length 0. False: both have changed `ret_setting`. */
 static bool merge(struct bytes base,
                   struct bytes file,
                   struct bytes cluster,
                   unsigned depth,
-                  struct buffer *out)
+                  struct buffer *out,
+                  char ret_setting[SETTING_BYTES_MAX])
 {
     buffer_u8(out, '{');
     for (int side = 0; side < 2; side++) {
@@ -180,6 +183,8 @@ static bool merge(struct bytes base,
             if (side == 1 && f.len > 0) {
                 continue;
             }
+            (void)snprintf(ret_setting, SETTING_BYTES_MAX, "'%s'", m.name);
+
             /* If each side removed some permissions, a provider could be left
              * with none, which allows everything. */
             if (depth >= PROVIDER_DEPTH && f.len == 0 && b.len > 0) {
@@ -195,13 +200,38 @@ static bool merge(struct bytes base,
             json_edit_name(out, bytes_text(m.name));
             if (!(f.len > 0 ? is_object(f) : is_group) ||
                 !(c.len > 0 ? is_object(c) : is_group) ||
-                !merge(b, f, c, depth + 1, out)) {
+                !merge(b, f, c, depth + 1, out, ret_setting)) {
                 return false;
             }
         }
     }
     buffer_u8(out, '}');
     return true;
+}
+
+/* As merge(), but with only those changes of `secrets` that meet no other. */
+static void merge_secrets(struct bytes base,
+                          struct bytes file,
+                          struct bytes cluster,
+                          struct buffer *out)
+{
+    buffer_u8(out, '{');
+    for (JSON_WALK(m, cluster); json_walk_next(&m);) {
+        struct bytes name = bytes_text(m.name);
+        struct bytes b = json_value_find(base, m.name);
+        struct bytes f = json_value_find(file, m.name);
+
+        json_edit_name(out, name);
+        if (is_object(m.value)) {
+            merge_secrets(b, f, m.value, out);
+        } else if (bytes_ends_with(name, bytes_text("secrets")) && f.len > 0 &&
+                   bytes_equal(b, m.value)) {
+            buffer_append(out, f);
+        } else {
+            buffer_append(out, m.value);
+        }
+    }
+    buffer_u8(out, '}');
 }
 
 /* Whether the cluster has the section as the file had it last. That can differ
@@ -214,17 +244,41 @@ static bool was_current(const struct plane_file_edit *edit,
     return is_same(catalog_same(edit->last, r), there);
 }
 
+static void tell_conflict(const struct resource *r,
+                          struct why *why,
+                          struct texts *list)
+{
+    if (r->kind == RESOURCE_API) {
+        (void)why_wrap(why, RC_MALFORMED, "the sections auth and cors");
+    } else {
+        (void)why_wrap(why,
+                       RC_MALFORMED,
+                       "%s '%.100s'",
+                       resource_types[r->kind].word,
+                       r->name);
+    }
+    texts_add(list, bytes_text(why->text));
+}
+
 /* Append the definition that the edited section `r` gives its resource.
- * `previous` is NULL if the section is new. False: there is a conflict. */
+ * `previous` is NULL if the section is new.
+ *
+ * False: there is a conflict, for which `ret_conflicts` gets a sentence. `ret`
+ * is then empty, unless the edit replaces a secret. That may have leaked, so it
+ * must not stay because of another setting. */
 static bool resolve(const struct catalog *now,
                     const struct plane_file_edit *edit,
                     const struct member_entry *previous,
                     const struct resource *r,
-                    struct buffer *ret)
+                    struct buffer *ret,
+                    struct texts *ret_conflicts)
 {
     CLEANUP(buffer_wipe) struct buffer base = {.cap = REGISTRY_VALUE_BYTES_MAX};
     const struct resource *there = catalog_same(now, r);
+    char setting[SETTING_BYTES_MAX] = "the section";
     char key[REGISTRY_KEY_BYTES_MAX];
+    bool can_merge;
+    struct why why;
 
     /* A sink is hidden, and not deleted, while its API does not exist. */
     bool is_new =
@@ -243,30 +297,35 @@ static bool resolve(const struct catalog *now,
     } else if (r->kind == RESOURCE_API) {
         buffer_append(&base, catalog_implied_api()->spec);
     }
-    return there != NULL && strcmp(there->api, r->api) == 0 &&
-           (previous == NULL || base.len > 0) &&
-           merge(buffer_view(&base), r->spec, there->spec, 0, ret) &&
-           !ret->overflowed;
-}
-
-static void add_conflict(const struct resource *r, struct texts *list)
-{
-    struct why why = {
-        "the edit is not applied, because it could undo a change that was made "
-        "elsewhere; give the file the cluster's values (see 'weir export "
-        "--secrets'), reload it, and edit it again, or run 'weir apply FILE' "
-        "to replace those values, including any newer secret"};
-
-    if (r->kind == RESOURCE_API) {
-        (void)why_wrap(&why, RC_MALFORMED, "the sections auth and cors");
-    } else {
-        (void)why_wrap(&why,
-                       RC_MALFORMED,
-                       "%s '%.100s'",
-                       resource_types[r->kind].word,
-                       r->name);
+    can_merge = there != NULL && strcmp(there->api, r->api) == 0 &&
+                (previous == NULL || base.len > 0);
+    if (can_merge &&
+        merge(buffer_view(&base), r->spec, there->spec, 0, ret, setting) &&
+        !ret->overflowed) {
+        return true;
     }
-    texts_add(list, bytes_text(why.text));
+    (void)why_set(
+        &why,
+        RC_EXISTS,
+        "the edit is not applied, because %s was also changed elsewhere; load "
+        "this file first at a node whose file was up to date, or give it the "
+        "cluster's values (see 'weir export --secrets'), reload it, and edit "
+        "it again. To replace those values, including any newer secret, run "
+        "'weir apply FILE' and then reload",
+        setting);
+    tell_conflict(r, &why, ret_conflicts);
+    buffer_clear(ret);
+    if (can_merge) {
+        merge_secrets(buffer_view(&base), r->spec, there->spec, ret);
+    }
+    if (!can_merge || ret->overflowed ||
+        is_within(buffer_view(ret), there->spec)) {
+        buffer_clear(ret);
+    } else {
+        (void)why_set(&why, RC_EXISTS, "only the new secrets are applied");
+        tell_conflict(r, &why, ret_conflicts);
+    }
+    return false;
 }
 
 /* The file has lost its last setting of `auth` and `cors`. If the cluster has
@@ -285,8 +344,7 @@ static bool follow_removed_api(struct change *c,
     if (there == NULL || there->implied || there->stack[0] != '\0') {
         return true;
     }
-    if (!resolve(&c->catalog, edit, old, &bare, &spec)) {
-        add_conflict(&bare, ret_conflicts);
+    if (!resolve(&c->catalog, edit, old, &bare, &spec, ret_conflicts)) {
         member_put(old, ret);
         return true;
     }
@@ -319,19 +377,20 @@ bool plane_file_follow(struct change *c,
                       (was_current(edit, &m.resource, there) &&
                        !is_same(&m.resource, there));
 
-        if (edited &&
-            !resolve(&c->catalog, edit, previous, &m.resource, &spec)) {
-            add_conflict(&m.resource, ret_conflicts);
-            if (previous != NULL) {
-                member_put(previous, ret);
-            }
-            continue;
+        if (!edited || resolve(&c->catalog,
+                               edit,
+                               previous,
+                               &m.resource,
+                               &spec,
+                               ret_conflicts)) {
+            m.sum = hash_name(m.resource.spec);
+            member_put(&m, ret);
+        } else if (previous != NULL) {
+            member_put(previous, ret);
         }
-        m.sum = hash_name(m.resource.spec);
-        member_put(&m, ret);
         m.resource.spec = buffer_view(&spec);
         m.sum = hash_name(m.resource.spec);
-        if (!edited || (member_stands(&m, there) && !there->implied)) {
+        if (spec.len == 0 || (member_stands(&m, there) && !there->implied)) {
             continue;
         }
         m.resource.stack = there != NULL ? there->stack : "";

@@ -24,8 +24,9 @@ struct plane_file_edit {
 
 /* Apply the edit to the change's catalog, and append the file's members to
  * `ret`. What others have changed or taken over does not go with its section.
- * A section that conflicts with the cluster's changes is left out, and stays
- * the member that it was. `ret_conflicts` gets a sentence for each. */
+ * A section that conflicts with the cluster's changes is left out, except for
+ * its new secrets, and stays the member that it was. `ret_conflicts` gets the
+ * sentences that say so. */
 bool plane_file_follow(struct change *c,
                        const struct plane_file_edit *edit,
                        struct buffer *ret,
