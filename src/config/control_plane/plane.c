@@ -39,7 +39,8 @@
 /* In the registry: a byte, and the members that the node's file had last. */
 #define FILE_KEY ".file"
 
-/* What FILE_KEY had before the first tentative edit, while there are any. */
+/* In the registry, while the file has tentative edits (plane.h): the value that
+ * FILE_KEY had before the first of them. */
 #define SETTLED_KEY ".file-settled"
 
 /* A node that was cut off has its peers' changes this long after its return. */
@@ -538,8 +539,9 @@ static struct config_snapshot *current_config(void *context)
 
     refresh(p);
 
-    /* A peer's change may have undone a tentative edit, such as a new secret.
-     * No shard gets the configuration without that edit. */
+    /* A peer's change may have undone a tentative edit, such as a new secret,
+     * so the edit is merged again before the shards get the change. A request
+     * at this node may have undone the edit on purpose. */
     if (p->catalog.sum != p->logged_sum && p->ready && !p->has_written) {
         merge_again(p, true);
         refresh(p);

@@ -57,8 +57,8 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS]);
 /* The file is `next` now, which is borrowed in the other's place. RC_MALFORMED:
  * it does not go with what others have made, and all stays as it was.
  * RC_EXISTS: the same, because an edit conflicts with the cluster's. A file
- * that was merely saved is taken without the sections that conflict with the
- * cluster's, because its other edits may withdraw a credential. */
+ * that was merely saved is taken despite a conflict (plane_file_follow()),
+ * because its other edits may withdraw a credential. */
 int plane_take_file(struct plane *p,
                     struct plane_source next,
                     enum server_reload cause,

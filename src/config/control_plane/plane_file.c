@@ -209,7 +209,8 @@ static bool merge(struct bytes base,
     return true;
 }
 
-/* As merge(), but with only those changes of `secrets` that meet no other. */
+/* Append the object `cluster`, with the file's value for each `secrets` setting
+ * that the cluster has not changed. */
 static void merge_secrets(struct bytes base,
                           struct bytes file,
                           struct bytes cluster,
@@ -264,8 +265,8 @@ static void tell_conflict(const struct resource *r,
  * `previous` is NULL if the section is new.
  *
  * False: there is a conflict, for which `ret_conflicts` gets a sentence. `ret`
- * is then empty, unless the edit replaces a secret. That may have leaked, so it
- * must not stay because of another setting. */
+ * is then empty, unless the edit replaces a secret. The old secret may have
+ * leaked, so a conflict of another setting must not keep it in effect. */
 static bool resolve(const struct catalog *now,
                     const struct plane_file_edit *edit,
                     const struct member_entry *previous,

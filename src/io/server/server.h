@@ -67,7 +67,8 @@ struct server_plane {
     /* Called from time to time. It may write the registry. */
     void (*tick)(void *context);
 
-    /* The current configuration, borrowed until the next call. */
+    /* The current configuration, borrowed until the next call. This may write
+     * the registry too. */
     struct config_snapshot *(*config)(void *context);
 
     /* Fill in the answer: see control_api.h. */
