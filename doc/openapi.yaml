@@ -1772,7 +1772,7 @@ components:
         issuers: {type: array, items: {type: string}}
         faults: {type: array, items: {type: object}}
         faults_total: {type: integer, format: int64}
-        log_age_max_ms: {type: integer, format: int64, description: This node's log.age_max.}
+        log_age_max_ms: {type: integer, format: int64, description: How long this node's log keeps events.}
         log_bytes_max: {type: integer, format: int64, description: This node's log.bytes_max.}
     ChannelList:
       allOf:

@@ -204,6 +204,8 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane_floors.h \
 	%D%/config/control_plane/plane_report.c \
 	%D%/config/control_plane/plane_report.h \
+	%D%/config/control_plane/plane_retention.c \
+	%D%/config/control_plane/plane_retention.h \
 	%D%/config/load/access_keys.c \
 	%D%/config/load/access_keys.h \
 	%D%/config/load/config_variable.c \

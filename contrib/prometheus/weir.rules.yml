@@ -113,6 +113,16 @@ groups:
             requests are at fault: check the error responses, and keys.refused
             in the node's log.
 
+      - alert: WeirRetentionHeld
+        expr: weir_retention_held == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}'s file would delete stored events"
+          description: >-
+            The former retention still applies, and the next reload shortens
+            it. Correct the file, or reload the node to confirm it.
+
       - alert: WeirClockWrong
         expr: weir_cluster_clock_wrong == 1
         labels: {severity: critical}

@@ -30,6 +30,25 @@ void log_budget_configure(struct log *log, uint64_t other_bytes, bool may_split)
     log->format.may_split = may_split;
 }
 
+void log_budget_limit(struct log *log,
+                      uint64_t bytes_max,
+                      uint64_t index_bytes_max)
+{
+    struct log_budget *b = &log->budget;
+
+    if (bytes_max == 0) {
+        return;
+    }
+    b->index_bytes_max = index_bytes_max;
+    if (bytes_max != b->bytes_max) {
+        b->bytes_fit = b->bytes_max = bytes_max;
+        log->room.map_bytes = larger(log->room.map_bytes,
+                                     LOG_MAP_BYTES(bytes_max) /
+                                         log->page_bytes * log->page_bytes);
+        log_budget_review(log, b->window_bytes);
+    }
+}
+
 uint64_t log_budget_overrun(const struct log *log)
 {
     const struct log_budget *b = &log->budget;

@@ -25,6 +25,11 @@ void log_budget_configure(struct log *log,
                           uint64_t other_bytes,
                           bool may_split);
 
+/* Replace the sizes that the log was opened with, unless `bytes_max` is 0. */
+void log_budget_limit(struct log *log,
+                      uint64_t bytes_max,
+                      uint64_t index_bytes_max);
+
 /* By how many bytes the last step of a trim left the log over its budget. */
 uint64_t log_budget_overrun(const struct log *log);
 

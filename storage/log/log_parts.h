@@ -97,10 +97,10 @@ struct log_room {
 
 /* The budgets, and the trim that enforces them (log_budget.c). */
 struct log_budget {
-    uint64_t bytes_max;
-    _Atomic uint64_t bytes_fit; /* see struct log_stat; any thread reads it */
-    uint64_t window_bytes;      /* as the last trim saw it */
-    uint64_t index_bytes_max;   /* of memory; 0: no limit */
+    _Atomic uint64_t bytes_max;       /* any thread reads these three */
+    _Atomic uint64_t bytes_fit;       /* see struct log_stat */
+    _Atomic uint64_t index_bytes_max; /* of memory; 0: no limit */
+    uint64_t window_bytes;            /* as the last trim saw it */
     uint64_t trim_floor; /* trim down to it; UINT64_MAX: no trim under way */
     unsigned trim_steps;
     bool pressed; /* an append found no room since the last trim */

@@ -251,6 +251,9 @@ static struct config_snapshot *compile_rules(
     (void)catalog_put(&catalog, &api);
     compiled = config_compile(&catalog, &w->config_node, previous);
     check(compiled->error_count == 0);
+
+    /* A source compares its records after a failover, so they must last. */
+    compiled->retention_ms = w->ages && !w->fails_over ? WORLD_LOG_AGE_MS : 0;
     return compiled;
 }
 
@@ -342,12 +345,13 @@ void world_rules_init(struct world *w)
     /* The log's limits are not above the namespaces' defaults, which therefore
      * do not apply. A source's window has the log's age, which no run reaches.
      */
-    w->config_node = (struct config_node){.limits = limits,
-                                          .auth = auth_rules_new(),
-                                          .log_bytes_max = 1,
-                                          .log_age_max_ms = 24 * 3600 * 1000,
-                                          .copies = 1,
-                                          .shard_count = WORLD_SHARDS};
+    w->config_node =
+        (struct config_node){.limits = limits,
+                             .auth = auth_rules_new(),
+                             .log_bytes_max = 1,
+                             .log = {24 * 3600 * 1000, 24 * 3600 * 1000},
+                             .copies = 1,
+                             .shard_count = WORLD_SHARDS};
     for (size_t i = 0; i < w->count; i++) {
         world_rules_begin(w, &w->nodes[i]);
     }

@@ -57,11 +57,9 @@ static void node_init(struct node *n)
     erasure_archive_attach(n->registry, items, &n->archive);
     registry_feed_prepare(n->registry);
     registry_feed_begin(&n->feed, n->registry);
-    n->retire = (struct erasure_retire){n->registry,
-                                        n->table,
-                                        &n->progress,
-                                        .log_age_max_ms = 30 * DAY_MS,
-                                        .spare_bytes = UINT64_MAX};
+    n->config.retention_ms = 30 * DAY_MS;
+    n->retire = (struct erasure_retire){
+        n->registry, n->table, &n->progress, .spare_bytes = UINT64_MAX};
 }
 
 static void node_done(struct node *n)

@@ -30,7 +30,7 @@ TAP_CASE(settings_begin_with_their_defaults)
     tap_equal(s.api.limits.keepalive_ms, 25000);
     tap_equal(s.api.limits.connection_timeout_ms, 300000);
     tap_equal(s.server.log.bytes_max, 1024 * 1024 * 1024);
-    tap_equal(s.server.log_thread.age_max_ms, 24 * 3600 * 1000);
+    tap_equal(s.log_age_max_ms, SETTINGS_UNSET);
     tap_equal(s.namespace_count, 0);
     settings_done(&s);
 }

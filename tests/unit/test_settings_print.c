@@ -31,8 +31,7 @@ TAP_CASE(settings_print_sample_changes_nothing_when_it_is_read)
         0);
     tap_equal_text(bytes_text(sample.server.log.dir), untouched.server.log.dir);
     tap_equal(sample.server.queue_bytes_max, untouched.server.queue_bytes_max);
-    tap_equal(sample.server.log_thread.age_max_ms,
-              untouched.server.log_thread.age_max_ms);
+    tap_equal(sample.log_age_max_ms, untouched.log_age_max_ms);
     tap_equal(sample.tls.listen.host[0], 0);
     tap_equal(sample.api.allowed_origins.count, 1);
     tap_equal(sample.namespace_count, 1);

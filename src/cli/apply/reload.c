@@ -19,7 +19,8 @@ const struct command reload_command = {
     .url_operand = 1,
     .url_flags = COMMAND_URL_ADMIN,
     .summary = "Reload a node's configuration and TLS certificate, as SIGHUP "
-               "does, and list the changed settings that require a restart. If "
+               "does, and list the changed settings that require a restart. "
+               "This confirms a shorter retention in the file. If "
                "the file is invalid, nothing changes and the command prints "
                "the line and the reason.",
     COMMAND_OPTIONS(entries),

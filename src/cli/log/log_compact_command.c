@@ -24,10 +24,11 @@ const struct command log_compact_command = {
     .operands = "DIR",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "Shrink the log file in the data directory DIR to the size of "
-               "its events. The node must be stopped, and keeps its identity "
-               "and every event. After you lower log.bytes_max, let the node "
-               "run first, so that it deletes what exceeds the limit.",
+    .summary =
+        "Shrink the log file in the data directory DIR to the size of "
+        "its events. The node must be stopped, and keeps its identity "
+        "and every event. After you lower log.bytes_max, restart and "
+        "reload the node first, so that it deletes what exceeds the limit.",
     .details = "Examples:\n"
                "  weir log compact /var/lib/weir\n"
                "  weir log compact /var/lib/weir --via /mnt/backup\n",

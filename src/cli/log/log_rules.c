@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The node's file is not known here. Its limits are taken as unbounded, so only
- * what the catalog says makes an event expire. */
+/* The node's file is not known here. The log's limits are taken as unbounded,
+ * so only the window of a namespace makes an event expire. */
 #include "src/cli/log/log_rules.h"
 
 #include "base/cleanup.h"
+#include "src/config/control_plane/plane_retention.h"
 #include "src/config/load/settings_load.h"
 #include "src/io/cluster/registry_file.h"
 
@@ -37,7 +38,10 @@ int log_rules_expire(struct log_rules *r, struct why *why)
 
     settings_init(&defaults);
     node = settings_load_node(&defaults);
-    node.log_bytes_max = node.log_age_max_ms = UINT64_MAX;
+    plane_retention_recall(r->registry, &node.log);
+    node.log = (struct config_log){.age_max_ms = SETTINGS_UNSET - 1,
+                                   .default_age_ms = node.log.default_age_ms};
+    node.log_bytes_max = UINT64_MAX;
     node.retention_only = true;
     catalog_follow(&catalog, r->registry);
 

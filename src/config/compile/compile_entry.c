@@ -48,6 +48,8 @@ static uint64_t hash_inputs(const struct compile_context *c,
 
     if (c->resource->kind == RESOURCE_NAMESPACE) {
         hash = hash_checksum(bytes_of((const void *)limit, sizeof(*limit)));
+        hash = splitmix_next(&hash) ^ c->node->log.age_max_ms;
+        hash = splitmix_next(&hash) ^ c->node->log.default_age_ms;
     }
     for (size_t i = 0; i < e->references.count; i++) {
         hash = splitmix_next(&hash) ^ hash_reference(c, e->references.items[i]);

@@ -173,7 +173,7 @@ static void settle_retention(struct namespace_rules *rules,
     struct log_window *w = &rules->window;
 
     if (w->age_max_ms == SETTINGS_UNSET) {
-        w->age_max_ms = SETTINGS_TYPES_AGE_MS;
+        w->age_max_ms = node->log.default_age_ms;
     } else {
         rules->stated_age_ms = w->age_max_ms;
     }
@@ -189,9 +189,9 @@ static void settle_retention(struct namespace_rules *rules,
     }
     /* Without history, the log still keeps events for sinks. */
     rules->source_age_ms = w->age_max_ms > 0
-                               ? smaller(w->age_max_ms, node->log_age_max_ms)
-                               : node->log_age_max_ms;
-    if (!rules->history || w->age_max_ms >= node->log_age_max_ms) {
+                               ? smaller(w->age_max_ms, node->log.age_max_ms)
+                               : node->log.default_age_ms;
+    if (!rules->history || w->age_max_ms >= node->log.age_max_ms) {
         w->age_max_ms = INDEX_UNLIMITED;
     }
 }

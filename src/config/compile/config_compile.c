@@ -6,6 +6,9 @@
 #include "src/config/compile/config_compile.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/input/duration.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "proto/json/json_value.h"
 #include "src/config/catalog/catalog.h"
@@ -442,6 +445,34 @@ static void add_faulty(struct config_snapshot *s, const struct resource *r)
     }
 }
 
+/* Undeclared namespaces and those with an error count too, so that neither a
+ * slip nor a fault shortens the log. */
+static uint64_t find_retention(const struct config_snapshot *s,
+                               const struct catalog *catalog)
+{
+    size_t count;
+    AUTO_FREE struct log_window *all = config_snapshot_windows(s, &count);
+    uint64_t longest = s->log.default_age_ms;
+    uint64_t ms;
+
+    for (const struct log_window *w = all; w < all + count; w++) {
+        if (!w->channel.latest && w->age_max_ms != INDEX_UNLIMITED) {
+            longest = larger(longest, w->age_max_ms);
+        }
+    }
+    for (size_t i = 0; s->unusable_count > 0 && i < catalog->all.count; i++) {
+        struct bytes spec = catalog->all.items[i]->spec;
+
+        if (!json_value_is(setting(spec, "weir:keep"), "latest") &&
+            duration_parse(json_value_inside(setting(spec, "weir:age_max")),
+                           &ms)) {
+            longest = larger(longest, ms);
+        }
+    }
+    return s->log.age_max_ms != CONFIG_SNAPSHOT_UNSET ? s->log.age_max_ms
+                                                      : longest;
+}
+
 /* Fill `unserved` of a snapshot that has its APIs. */
 static void compile_unserved_list(struct config_snapshot *s,
                                   const struct catalog *catalog)
@@ -537,6 +568,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         .compatibility_setting = node->compatibility_setting,
         .upgrade_hold = node->upgrade_hold,
         .dev_default = node->dev_default,
+        .log = node->log,
         .resource_count = catalog->all.count,
         .unusable_count = catalog->unread};
     result->groups =
@@ -559,6 +591,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     finish(result, node);
     compile_quotas_count(&result->snapshot, catalog);
     compile_unserved_list(&result->snapshot, catalog);
+    result->snapshot.retention_ms = find_retention(&result->snapshot, catalog);
     result->entry_error_count = result->snapshot.error_count;
     compile_sources_list(&result->snapshot, catalog);
     return &result->snapshot;

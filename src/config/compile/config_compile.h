@@ -29,12 +29,12 @@ struct config_node {
     bool upgrade_hold;
     bool dev_default;
     struct namespace_user_limit user_limit; /* namespaces inherit it */
+    struct config_log log;
     uint64_t revision;
 
     /* These must be as they were for the previous snapshot. */
-    uint64_t log_bytes_max;
-    uint64_t log_age_max_ms;
-    unsigned copies; /* cluster.copies; 0: the node has no cluster */
+    uint64_t log_bytes_max; /* in the file */
+    unsigned copies;        /* cluster.copies; 0: the node has no cluster */
     unsigned shard_count;
     bool any_namespace;  /* the default API's "default" serves every name */
     bool retention_only; /* namespaces get their windows, and no handlers */

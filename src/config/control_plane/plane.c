@@ -18,6 +18,7 @@
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
 #include "src/config/control_plane/plane_report.h"
+#include "src/config/control_plane/plane_retention.h"
 #include "src/config/load/load_catalog.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/template/export_template.h"
@@ -269,7 +270,6 @@ static struct plane_floors floors_of(const struct plane_work *w)
         .draft = &w->change.catalog,
         .before = w->plane->config,
         .after = w->validated,
-        .log_age_max_ms = w->node.log_age_max_ms,
         .deletes = w->deletes,
         .regains = w->node.compatibility == COMPATIBILITY_0_9 &&
                    w->settings->server.log_thread.scrub_after_ms == 0};
@@ -306,31 +306,95 @@ static void keep(const struct plane_work *w, bool first)
     plane_report_deleted(&w->change.catalog);
 }
 
-/* Apply the file's edits to the draft, and append its members to `ret`. */
-static int follow_file(struct plane_work *w,
-                       const struct plane_file_edit *edit,
-                       bool refuses_conflicts,
-                       struct buffer *ret,
+/* One reading of the file, with the draft that results from it. */
+struct plane_reading {
+    struct plane_work work;
+    struct plane_file_edit edit;
+    struct catalog said;    /* the file, and what is held back from it */
+    struct config_log log;  /* the same for the limits of the log */
+    struct buffer members;  /* the next value of FILE_KEY */
+    struct texts conflicts; /* see plane_file_follow() */
+    struct texts held;      /* see plane_retention.h */
+    bool first;
+};
+
+static void end_reading(struct plane_reading *r)
+{
+    end_work(&r->work);
+    catalog_done(&r->said);
+    buffer_done(&r->members);
+    texts_done(&r->conflicts);
+    texts_done(&r->held);
+}
+
+/* Replace the draft with one that has the edits of `r->said`. */
+static int follow_file(struct plane *p,
+                       const struct settings *settings,
+                       struct plane_reading *r,
                        struct why *why)
 {
-    CLEANUP(texts_done) struct texts conflicts = {0};
+    struct plane_work *w = &r->work;
+    struct change *c = &w->change;
 
-    if (!plane_file_follow(&w->change, edit, ret, &conflicts)) {
-        (void)change_name_culprit(&w->change);
-        return why_set(why, RC_MALFORMED, "%s", w->change.why.text);
+    end_work(w);
+    begin_work(w, p, settings);
+    w->node = settings_load_node(settings);
+    settings_load_compatibility(settings, p->node.compatibility, &w->node);
+    w->node.shard_count = p->node.shard_count;
+    w->node.revision = p->node.revision + 1;
+    w->node.log = r->log;
+    w->node.log.is_held = r->held.count > 0;
+    w->from_file = true;
+    texts_done(&r->conflicts);
+    buffer_clear(&r->members);
+    buffer_u8(&r->members, 1);
+    if (!plane_file_follow(c, &r->edit, &r->members, &r->conflicts) ||
+        (!r->first && !change_finish(c))) {
+        (void)change_name_culprit(c);
+        return why_set(why, RC_MALFORMED, "%s", c->why.text);
     }
-    for (size_t i = 0; i < conflicts.count; i++) {
-        if (refuses_conflicts) {
-            return why_set(why, RC_EXISTS, "%s", conflicts.items[i]);
-        }
-        logger_line(
-            LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", conflicts.items[i]);
-    }
-    return !ret->overflowed
+    return !r->members.overflowed
                ? 0
                : why_set(why,
                          RC_MALFORMED,
                          "the section names in the configuration are too long");
+}
+
+static bool is_out_of_touch(const struct plane *p)
+{
+    return !p->ready || p->server.is_cut_off(p->server.context);
+}
+
+/* The same, but without the edits that would delete stored events. A member
+ * that is out of touch cannot know which events its peers have. */
+static int follow_harmless(struct plane *p,
+                           const struct settings *settings,
+                           struct plane_reading *r,
+                           struct why *why)
+{
+    struct plane_retention stored = {p->log, &p->catalog, p->config, &r->held};
+    struct plane_work *w = &r->work;
+    int rc;
+
+    plane_retention_hold_sizes(&stored, &r->log);
+    if ((rc = follow_file(p, settings, r, why)) != 0) {
+        return rc;
+    }
+    if (p->members_file != NULL && is_out_of_touch(p)) {
+        stored.log = NULL;
+    }
+    if (plane_retention_hold_sections(
+            &stored, &w->change.catalog, w->validated, &r->said)) {
+        rc = follow_file(p, settings, r, why);
+    }
+    if (rc == 0 && plane_retention_hold_age(&stored, w->validated, &r->log)) {
+        rc = follow_file(p, settings, r, why);
+    }
+    return rc == 0 ? 0
+                   : why_wrap(why,
+                              rc,
+                              "only a reload shortens the retention, and the "
+                              "former one does not go with this file");
 }
 
 /* `before` and `now` are values of FILE_KEY. */
@@ -371,73 +435,82 @@ static int take_file(struct plane *p,
 {
     CLEANUP(buffer_done)
     struct buffer before = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    CLEANUP(buffer_done) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    CLEANUP(catalog_done) struct catalog said;
-    CLEANUP(end_work) struct plane_work w;
     bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
     struct bytes members = bytes_from(buffer_view(&before), !first);
-    const struct plane_file_edit edit = {
-        members, p->registry, p->file.declared, &said};
-    bool asked = (p->ready || p->warnings) && cause == SERVER_RELOAD_ASKED;
+    CLEANUP(end_reading)
+    struct plane_reading r = {
+        .edit = {members, p->registry, p->file.declared, &r.said},
+        .log = settings_load_node(next.settings).log,
+        .members.cap = REGISTRY_VALUE_BYTES_MAX,
+        .first = first};
+    struct plane_work *w = &r.work;
     int rc;
-    struct change *c = &w.change;
 
-    catalog_draft(&said, next.declared);
-    begin_work(&w, p, next.settings);
-    w.node = settings_load_node(next.settings);
-    settings_load_compatibility(next.settings, p->node.compatibility, &w.node);
-    w.node.shard_count = p->node.shard_count;
-    w.node.revision = p->node.revision + 1;
-    w.from_file = true;
-    w.tentative = tentative && !first && p->members_file != NULL;
-    if (check_format(&c->catalog, why) != 0) {
+    refresh(p);
+    if (check_format(&p->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }
-    buffer_u8(&now, 1);
+    catalog_draft(&r.said, next.declared);
     if (cause == SERVER_RELOAD_SAVED) {
-        plane_file_retain(&c->catalog, members, &said, plane_report_pending);
+        plane_file_retain(&p->catalog, members, &r.said, plane_report_pending);
     }
-    if ((rc = follow_file(&w, &edit, asked, &now, why)) != 0) {
+    rc = first || cause == SERVER_RELOAD_ASKED
+             ? follow_file(p, next.settings, &r, why)
+             : follow_harmless(p, next.settings, &r, why);
+    if (rc != 0) {
         return rc;
     }
-    if (!first && !change_finish(c)) {
-        (void)change_name_culprit(c);
-        return why_set(why, RC_MALFORMED, "%s", c->why.text);
+    if (r.conflicts.count > 0 &&
+        (p->warnings != NULL || (p->ready && cause == SERVER_RELOAD_ASKED))) {
+        return why_set(why, RC_EXISTS, "%s", r.conflicts.items[0]);
     }
+    plane_report_held(&r.held, p->warnings);
     if (p->warnings != NULL) {
-        struct plane_floors floors = floors_of(&w);
+        struct plane_floors floors = floors_of(w);
 
         if (!first) {
             plane_floors_warn(&floors, p->warnings);
         }
         return 0;
     }
-    keep_file(&w, first, buffer_view(&before), buffer_view(&now), &said);
+    for (size_t i = 0; i < r.conflicts.count; i++) {
+        logger_line(
+            LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", r.conflicts.items[i]);
+    }
+    w->tentative = tentative && !first && p->members_file != NULL;
+    keep_file(w, first, buffer_view(&before), buffer_view(&r.members), &r.said);
+    plane_retention_remember(p->registry, &r.log);
+    p->held_sum = is_out_of_touch(p) ? 0 : p->catalog.sum;
     p->file = next;
-    p->node = w.node;
-    p->validated = w.validated;
-    w.validated = NULL;
+    p->node = w->node;
+    p->validated = w->validated;
+    w->validated = NULL;
     return 0;
 }
 
-static bool is_out_of_touch(const struct plane *p)
+/* Another node may have confirmed the shorter retention, or this one has
+ * learned that the namespace is empty. */
+static bool may_release_hold(const struct plane *p)
 {
-    return !p->ready || p->server.is_cut_off(p->server.context);
+    return p->node.log.is_held && p->held_sum != p->catalog.sum &&
+           !is_out_of_touch(p);
 }
 
-/* Merge the tentative edits again, now with the peers' changes. They stay
- * `tentative` while more of those may come. */
+/* Merge the tentative and the held edits again, now with the peers' changes.
+ * They stay `tentative` while more of those may come. */
 static void merge_again(struct plane *p, bool tentative)
 {
     CLEANUP(buffer_done)
     struct buffer settled = {.cap = REGISTRY_VALUE_BYTES_MAX};
     struct why why;
 
-    if (registry_get(p->registry, SETTLED_KEY, &settled) == 0) {
+    if (registry_get(p->registry, SETTLED_KEY, &settled) != 0) {
+        registry_put(p->registry, 0, FILE_KEY, buffer_view(&settled));
+        registry_put(p->registry, 0, SETTLED_KEY, bytes_of(NULL, 0));
+    } else if (tentative || !may_release_hold(p)) {
         return;
     }
-    registry_put(p->registry, 0, FILE_KEY, buffer_view(&settled));
-    registry_put(p->registry, 0, SETTLED_KEY, bytes_of(NULL, 0));
+    p->held_sum = p->catalog.sum;
     if (take_file(p, p->file, SERVER_RELOAD_SAVED, tentative, &why) != 0) {
         logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
     }
@@ -470,7 +543,7 @@ static void tick(void *context)
 
     if (is_out_of_touch(p)) {
         p->cut_off_ms = clock_now().mono_ms;
-    } else if (has_tentative_edits(p) &&
+    } else if ((has_tentative_edits(p) || may_release_hold(p)) &&
                clock_now().mono_ms >= p->cut_off_ms + CATCH_UP_MS) {
         merge_again(p, false);
         plane_report_overruled(p);
@@ -523,8 +596,8 @@ static int open_plane(void *context,
                        TOKEN_SECRET_BYTES);
     crypto_sign_seed_keypair(public_key, p->issuer, seed);
     sodium_memzero(seed, sizeof(seed));
-    plane_file_limits(registry, p->file.settings, NULL);
-    return take_file(p, p->file, SERVER_RELOAD_ASKED, true, why);
+    plane_retention_recall(registry, &p->node.log);
+    return take_file(p, p->file, SERVER_RELOAD_START, true, why);
 }
 
 static struct config_snapshot *previous_config(void *context)

@@ -43,7 +43,8 @@ struct plane {
      * gives way to the peers' changes, and is merged with them afterwards. */
     struct buffer unsettled; /* what the last such edit has stored */
     uint64_t cut_off_ms;     /* when the node was last cut off */
-    bool has_written;        /* the catalog's latest change is this node's */
+    uint64_t held_sum; /* of the catalog, when the retention was held back */
+    bool has_written;  /* the catalog's latest change is this node's */
 };
 
 void plane_init(struct plane *p, struct plane_source file);

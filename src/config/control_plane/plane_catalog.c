@@ -286,7 +286,7 @@ void plane_catalog_answer(const struct plane_catalog *view,
     call->status = 200;
     buffer_u8(out, '{');
     print_apis(view, question, out);
-    json_edit_number(out, "log_age_max_ms", view->node->log_age_max_ms);
+    json_edit_number(out, "log_age_max_ms", view->config->retention_ms);
     json_edit_number(out, "log_bytes_max", view->node->log_bytes_max);
     print_issuers(buffer_view(&call->body), out);
     print_faults(

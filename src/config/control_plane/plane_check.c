@@ -2,7 +2,7 @@
 /* A plane of its own takes the file, on a copy of the registry in memory. */
 #include "src/config/control_plane/plane_check.h"
 
-#include "src/config/control_plane/plane_file.h"
+#include "src/config/control_plane/plane_retention.h"
 #include "src/io/cluster/registry_file.h"
 
 #include <errno.h>
@@ -23,8 +23,8 @@ static int compare(struct plane *p, struct why *why)
     if (rc != 0 || registry_edition(p->registry) == 0) {
         return rc;
     }
-    plane_file_limits(p->registry, p->file.settings, p->warnings);
-    return plane_take_file(p, p->file, SERVER_RELOAD_ASKED, why);
+    plane_retention_recall(p->registry, &p->node.log);
+    return plane_take_file(p, p->file, SERVER_RELOAD_START, why);
 }
 
 int plane_check(struct plane_source file,

@@ -9,8 +9,6 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_walk.h"
 #include "src/config/catalog/member.h"
-#include "src/config/settings/settings_value.h"
-#include "src/io/os/clock.h"
 #include "src/node/cell/cell_entry.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/undeclared.h"
@@ -18,9 +16,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-
-/* In the registry: a u64 for each limit of plane_file_limits(). */
-#define LIMITS_KEY ".log-limits"
 
 /* In the registry, followed by a member's sum: the spec that has that sum. */
 #define BASE_PREFIX ".defined/"
@@ -499,40 +494,5 @@ void plane_file_release(struct registry *registry,
         if (catalog_same(said, &m.resource) == NULL) {
             mark(registry, wall_ms, &m.resource, false);
         }
-    }
-}
-
-void plane_file_limits(struct registry *registry,
-                       const struct settings *s,
-                       struct texts *warnings)
-{
-    static const char *const names[] = {
-        "log.age_max", "log.bytes_max", "log.index_bytes_max", NULL};
-    CLEANUP(buffer_done) struct buffer old = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    CLEANUP(buffer_done) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    struct bytes rest;
-
-    (void)registry_get(registry, LIMITS_KEY, &old);
-    rest = buffer_view(&old);
-    for (const char *const *name = names; *name != NULL; name++) {
-        uint64_t limit = settings_value_number(
-            settings_table_find(&settings_table_node, *name), s);
-        char text[WHY_BYTES_MAX];
-        uint64_t before;
-
-        buffer_u64(&now, limit);
-        if (warnings != NULL && bytes_take_u64(&rest, &before) &&
-            limit < before) {
-            (void)snprintf(text,
-                           sizeof(text),
-                           "%s is lower than at the last start, so this node "
-                           "loses the events beyond it in every namespace",
-                           *name);
-            texts_add(warnings, bytes_text(text));
-        }
-    }
-    if (!bytes_equal(buffer_view(&old), buffer_view(&now))) {
-        registry_put(
-            registry, clock_now().wall_ms, LIMITS_KEY, buffer_view(&now));
     }
 }

@@ -13,8 +13,6 @@
 
 #include "src/config/catalog/change.h"
 
-struct settings;
-
 struct plane_file_edit {
     struct bytes before;        /* the members that the file had (member.h) */
     struct registry *registry;  /* see plane_file_remember() */
@@ -81,11 +79,5 @@ void plane_file_retain(const struct catalog *now,
                        struct bytes before,
                        struct catalog *said,
                        void (*tell)(const struct resource *r));
-
-/* Remember the limits of the log. Add a sentence to `warnings`, which may be
- * NULL, for each that is lower than before. */
-void plane_file_limits(struct registry *registry,
-                       const struct settings *s,
-                       struct texts *warnings);
 
 #endif

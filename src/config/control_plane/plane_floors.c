@@ -152,7 +152,7 @@ static void put_floor(const struct plane_floors *f,
 
     /* Values outlive log.age_max, which has bounded this window so far. */
     if (next->channel.latest && !ended.channel.latest) {
-        ended.age_max_ms = smaller(ended.age_max_ms, f->log_age_max_ms);
+        ended.age_max_ms = smaller(ended.age_max_ms, f->before->retention_ms);
     }
     ends = log_floor_find_ends(
         f->log, &ended, rules != NULL && rules->source != NULL, now_ms, &room);
@@ -201,7 +201,8 @@ void plane_floors_put(const struct plane_floors *f, struct buffer *changes)
 {
     struct floors_work w = {.changes = changes, .now_ms = clock_now().wall_ms};
 
-    w.trimmed_ms = w.now_ms - smaller(w.now_ms, f->log_age_max_ms + DAY_MS);
+    w.trimmed_ms =
+        w.now_ms - smaller(w.now_ms, f->before->retention_ms + DAY_MS);
     each_item(f, put_item, &w);
     if (w.any && f->after != NULL) {
         floor_sweep(

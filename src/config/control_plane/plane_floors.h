@@ -17,7 +17,6 @@ struct plane_floors {
     const struct catalog *draft;
     const struct config_snapshot *before;
     const struct config_snapshot *after; /* may be NULL */
-    uint64_t log_age_max_ms;
     bool deletes; /* the request is an explicit deletion */
     bool regains; /* a longer window regains events, as in 0.9.0 */
 };

@@ -45,6 +45,25 @@ void plane_report_pending(const struct resource *r)
            "the file does not declare it; a reload or restart deletes it");
 }
 
+void plane_report_held(const struct texts *held, struct texts *warnings)
+{
+    for (size_t i = 0; i < held->count; i++) {
+        struct why why;
+
+        (void)why_set(&why,
+                      RC_DENIED,
+                      "%s, which deletes stored events for good; the former "
+                      "retention applies until you " CONFIG_SNAPSHOT_CONFIRM,
+                      held->items[i]);
+        if (warnings != NULL) {
+            texts_add(warnings, bytes_text(why.text));
+        } else {
+            logger_line(
+                LOGGER_CONFIG_DELETION_PENDING, "reason=\"%s\"", why.text);
+        }
+    }
+}
+
 void plane_report_overruled(struct plane *p)
 {
     const struct catalog_list *said = &p->file.declared->all;

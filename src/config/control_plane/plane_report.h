@@ -11,6 +11,10 @@ void plane_report_deleted(const struct catalog *c);
 
 void plane_report_pending(const struct resource *r);
 
+/* The phrases of plane_retention.h. They go to `warnings` instead of the log,
+ * unless that is NULL. */
+void plane_report_held(const struct texts *held, struct texts *warnings);
+
 /* Resources of the node's file that the cluster defines differently. */
 void plane_report_overruled(struct plane *p);
 

@@ -106,13 +106,7 @@ static int add_namespace(const struct settings *s,
 {
     AUTO_FREE char *name = texts_string(n->rules.window.name_space);
     CLEANUP(buffer_done) struct buffer made = {.cap = SHAPE_BYTES_MAX};
-    struct settings_namespace shown = *n;
 
-    /* The catalog omits defaults, but values have no default age limit. */
-    if (n->rules.keep == NAMESPACE_KEEP_ALL &&
-        n->rules.window.age_max_ms == SETTINGS_TYPES_AGE_MS) {
-        shown.rules.window.age_max_ms = SETTINGS_UNSET;
-    }
     begin(name, object);
     if (n->rules.publish_modes != 0) {
         print_modes("publishAuthModes", n->rules.publish_modes, object);
@@ -124,7 +118,7 @@ static int add_namespace(const struct settings *s,
         json_edit_text(object, "codeHandlers", n->code);
         change_print_exports(n->code_kinds, &made);
     }
-    if (!print_settings(&settings_titled_namespace, &shown, object) &&
+    if (!print_settings(&settings_titled_namespace, n, object) &&
         s->namespace_implied && n == s->namespaces) {
         return 0;
     }

@@ -340,7 +340,7 @@ static void doubt_engines(const struct settings *s, doubt_teller *tell)
 
 static void doubt_retention(const struct settings *s, doubt_teller *tell)
 {
-    uint64_t kept_ms = s->server.log_thread.age_max_ms;
+    uint64_t kept_ms = s->log_age_max_ms;
     char stated[DURATION_TEXT_BYTES_MAX];
     char kept[DURATION_TEXT_BYTES_MAX];
 

@@ -514,7 +514,12 @@ struct config_node settings_load_node(const struct settings *s)
         .auth = s->api.rules,
         .user_limit = s->user_limit,
         .log_bytes_max = s->server.log.bytes_max,
-        .log_age_max_ms = s->server.log_thread.age_max_ms,
+        .log = {.age_max_ms = s->log_age_max_ms,
+                .default_age_ms = s->log_age_max_ms != SETTINGS_UNSET
+                                      ? s->log_age_max_ms
+                                      : SETTINGS_TYPES_AGE_MS,
+                .bytes_max = s->server.log.bytes_max,
+                .index_bytes_max = s->server.log.index_bytes_max},
         .copies = s->cluster.listen.host[0] != '\0' ? s->cluster.copies : 0,
         .aws = s->aws,
         .engines = s->engines,

@@ -24,6 +24,7 @@ struct settings {
     struct server_options server;  /* but what `weir serve` adds */
     struct server_tls tls;         /* listen.host "": none */
     struct server_cluster cluster; /* listen.host "": a node on its own */
+    uint64_t log_age_max_ms;       /* or SETTINGS_UNSET */
     struct namespace_user_limit user_limit; /* namespaces inherit it */
     enum logger_level log_level;
     enum logger_format log_format;

@@ -346,9 +346,10 @@ static const struct settings_entry node_entries[] = {
          "256M", 1 * M, 64 * G,
          "Maximum memory for the channel index. Above it, the oldest events "
          "are deleted. The values of keep = latest get three quarters."),
-    DURATION("log.age_max", server.log_thread.age_max_ms,
-             "24h", 1 * SECOND, 3650 * DAY,
-             "Maximum retention time of events."),
+    DURATION("log.age_max", log_age_max_ms, "24h", 1 * SECOND, 3650 * DAY,
+             "Retention time of the namespaces without an age_max, by default "
+             "24h. If it is set, it also limits the other namespaces.",
+             AGAIN, OPTIONAL),
     DURATION("log.scrub_after", server.log_thread.scrub_after_ms,
              "15min", 0, 3650 * DAY,
              "Time within which the content of an expired event leaves the "

@@ -54,7 +54,7 @@ static const struct settings_entry namespace_entries[] = {
            "replay has no effect.",
            AGAIN),
     DURATION("age_max", rules.window.age_max_ms, "24h", 0, 3650 * DAY,
-             "Retention time, also limited by log.age_max; 0 is the same as "
+             "Retention time, by default log.age_max; 0 is the same as "
              "history = false. With keep = latest, values expire only if this "
              "is set, and log.age_max does not apply.",
              AGAIN, OPTIONAL),
@@ -127,8 +127,9 @@ static const struct settings_entry namespace_entries[] = {
          "namespace on this node; 0 means no limit.", AGAIN),
     USER_LIMIT("", rules.user_limit, INHERITED, INHERITED, INHERITED),
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
-         "Disk quota of the namespace. Events count until log.age_max, and "
-         "publishes above the quota are refused; 0 means no limit. With "
+         "Disk quota of the namespace. Events count until the longest "
+         "retention of any namespace is over, and publishes above the quota "
+         "are refused; 0 means no limit. With "
          "keep = latest, values count, and only new channels are refused.",
          AGAIN),
     NUMBER("channels_max", rules.channels_max, "0", 0, 1000000000,

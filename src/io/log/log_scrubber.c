@@ -20,6 +20,7 @@
 #include "src/node/source/source_aged.h"
 #include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
+#include "storage/log/log_budget.h"
 #include "storage/log/log_erased.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/record.h"
@@ -406,8 +407,12 @@ int log_scrubber_configure(struct log_scrubber *s,
 
         if (n != NULL && n->source != NULL && n->history) {
             w->age_max_ms = n->source_age_ms;
+        } else if (!w->channel.latest &&
+                   w->age_max_ms == config->retention_ms) {
+            w->age_max_ms = INDEX_UNLIMITED; /* the trim does the same */
         }
     }
+    log_budget_limit(log, config->log.bytes_max, config->log.index_bytes_max);
     index_usage_retained(log_index(log), names, count, before);
     configure_sinks(&s->sinks, config, s->options.registry);
     owe(s);

@@ -462,6 +462,9 @@ static void change_windows(struct log_thread *t)
     if (t->work.config == NULL) {
         return;
     }
+    t->trimmer.backlog |= t->work.config->retention_ms < t->trimmer.age_max_ms;
+    t->trimmer.age_max_ms = t->work.config->retention_ms;
+
     /* First, because only configured partitions give values. */
     log_sources_configure(t->options.log, t->work.config);
     if (log_scrubber_configure(t->options.scrubber, t->work.config, &why) !=

@@ -209,7 +209,9 @@
       "A saved configuration file no longer declares a namespace or sink, "    \
       "and the node has kept it. To delete it, send SIGHUP, run weir reload "  \
       "or restart the node. To keep it, declare it in the file. A "            \
-      "namespace that is deleted this way keeps its events for their window.") \
+      "namespace that is deleted this way keeps its events for their window. " \
+      "Or the file shortens the retention of stored events, and the node "     \
+      "keeps the former one. Only a reload confirms that, not a restart.")     \
     X(CONFIG_DEV_NAMESPACE,                                                    \
       WARN,                                                                    \
       "config.dev_namespace",                                                  \

@@ -340,6 +340,7 @@ static struct log_thread *new_log_thread(struct server_common *common)
     struct log_thread_options options = common->options->log_thread;
 
     options.log = common->log;
+    options.age_max_ms = common->config->retention_ms;
     options.scrubber = common->scrubber;
     options.progress = &common->progress;
     options.intake = &common->intake;

@@ -42,6 +42,7 @@ struct server_cluster {
 enum server_reload {
     SERVER_RELOAD_ASKED, /* by SIGHUP or by an admin */
     SERVER_RELOAD_SAVED, /* a watched file has changed: nothing is deleted */
+    SERVER_RELOAD_START, /* resources are deleted, but no stored event is */
 };
 
 /* What the control plane needs to know of its node. */

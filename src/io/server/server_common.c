@@ -219,6 +219,7 @@ bool server_common_follow(struct server_common *c)
     metrics_set(c->cluster_metrics, copies_needed, copies);
     metrics_set(c->server_metrics, catalog_resources, config->resource_count);
     metrics_set(c->server_metrics, catalog_faults, config->unusable_count);
+    metrics_set(c->server_metrics, retention_held, config->log.is_held);
     metrics_set(c->server_metrics,
                 connections_max,
                 config->apis->limits->connections_max);

@@ -44,22 +44,21 @@ void server_limits_measure(struct server_common *c, struct capacity_list *ret)
     CLEANUP(buffer_done) struct buffer certificates = {.cap = SIZE_MAX / 4};
     struct config_snapshot *config;
     struct vector have;
-    struct capacity_inputs in = {
-        .now_ms = clock_now().wall_ms,
-        .metrics = c->all_metrics,
-        .metrics_count = c->all_metrics_count,
-        .registry = c->shared.registry,
-        .roster = c->shared.roster,
-        .resumes = c->shared.resumes,
-        .keys = &c->shared.keys_in_use,
-        .queue = &c->intake,
-        .unfinished = &c->unfinished,
-        .responses = &c->responses,
-        .have = &have,
-        .connections = c->connections,
-        .erasure_bytes = c->erasure_bytes,
-        .log_age_max_ms = c->options->log_thread.age_max_ms,
-        .members_max = membership_settings_default.members_max};
+    struct capacity_inputs in = {.now_ms = clock_now().wall_ms,
+                                 .metrics = c->all_metrics,
+                                 .metrics_count = c->all_metrics_count,
+                                 .registry = c->shared.registry,
+                                 .roster = c->shared.roster,
+                                 .resumes = c->shared.resumes,
+                                 .keys = &c->shared.keys_in_use,
+                                 .queue = &c->intake,
+                                 .unfinished = &c->unfinished,
+                                 .responses = &c->responses,
+                                 .have = &have,
+                                 .connections = c->connections,
+                                 .erasure_bytes = c->erasure_bytes,
+                                 .members_max =
+                                     membership_settings_default.members_max};
 
     pthread_mutex_lock(&c->status.lock);
     in.config = config = config_snapshot_ref(c->config);

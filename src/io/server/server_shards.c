@@ -123,7 +123,6 @@ static void complete(struct shard_options *o,
     o->node = common->node;
     o->registry = common->shared.registry;
     o->progress = &common->progress;
-    o->log_age_max_ms = common->options->log_thread.age_max_ms;
     o->values_bytes_max =
         USAGE_VALUES_BYTES_MAX(common->options->log.bytes_max);
     o->values_memory_max =

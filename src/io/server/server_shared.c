@@ -145,15 +145,11 @@ static int open_archive(struct server_shared *s,
         return rc;
     }
     erasure_archive_attach(s->registry, items, &s->archive);
-    erasure_archive_limit(
-        &s->archive,
-        erasure_kept_ms(options->log_thread.age_max_ms, false),
-        spare_bytes(s));
+    /* The first review lowers this limit, once the retention is known. */
+    erasure_archive_limit(&s->archive, ARCHIVE_TIME_MAX, spare_bytes(s));
     s->retire = (struct erasure_retire){.registry = s->registry,
                                         .table = s->sweep.erasures,
-                                        .progress = s->progress,
-                                        .log_age_max_ms =
-                                            options->log_thread.age_max_ms};
+                                        .progress = s->progress};
     return 0;
 }
 

@@ -113,7 +113,7 @@ static bool take_share(const struct shard *shard,
     }
     shares = share_period(o->erasure_shares,
                           shard->now.mono_ms /
-                              erasure_kept_ms(o->log_age_max_ms, false));
+                              erasure_kept_ms(o->config->retention_ms, false));
     if (!share_allows(share_held(shares, user) * SHARE_WEIGHT,
                       used - limit + 1,
                       limit / 2)) {

@@ -272,6 +272,9 @@
     X(catalog_faults,                                                          \
       "gauge",                                                                 \
       "Inactive resources; see the catalog.fault log event")                   \
+    X(retention_held,                                                          \
+      "gauge",                                                                 \
+      "1 while a shorter retention in the file waits for a reload")            \
     X(javascript_missing,                                                      \
       "gauge",                                                                 \
       "1 if a namespace has JavaScript handlers and weir-js is missing")       \

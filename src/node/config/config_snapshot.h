@@ -76,6 +76,19 @@ struct config_quota {
     size_t limit;
 };
 
+/* The limits of this node's log that are in effect. */
+struct config_log {
+    uint64_t age_max_ms;     /* of all namespaces; or CONFIG_SNAPSHOT_UNSET */
+    uint64_t default_age_ms; /* of a namespace without age_max */
+    uint64_t bytes_max;      /* 0: the log keeps the sizes that it has */
+    uint64_t index_bytes_max;
+    bool is_held; /* the file's retention is shorter (plane_retention.h) */
+};
+
+#define CONFIG_SNAPSHOT_CONFIRM                                               \
+    "confirm it on that node with 'systemctl reload weir' or 'weir reload', " \
+    "or with 'weir-start reload' in its container"
+
 struct config_snapshot {
     atomic_uint refs;
     void (*destroy)(struct config_snapshot *s);
@@ -95,6 +108,11 @@ struct config_snapshot {
     enum compatibility compatibility_setting;
     bool upgrade_hold;
     bool dev_default; /* see settings.h */
+    struct config_log log;
+
+    /* How long the log keeps events: log.age_max if it is set, and otherwise
+     * the longest retention of a namespace. */
+    uint64_t retention_ms;
 
     /* Of namespaces that are not served: first the undeclared ones, then those
      * that keep values and have an error. Without a window, the log would

@@ -252,7 +252,6 @@ struct shard_options {
     struct registry *registry;
     struct erasure_table *erasures;          /* the shard makes it */
     const struct erasure_progress *progress; /* may be NULL */
-    uint64_t log_age_max_ms;
     uint64_t values_bytes_max; /* publish_accept.c; 0: no limit, as the next */
     uint64_t values_memory_max;
     struct roster *roster;

@@ -146,7 +146,8 @@ static int trim_some(struct erasure_retire *r,
 {
     struct registry_archive *archive = registry_archive_of(r->registry);
     struct archive *a = archive->items;
-    uint64_t kept_ms = erasure_kept_ms(r->log_age_max_ms, keeps_values(config));
+    uint64_t kept_ms =
+        erasure_kept_ms(config->retention_ms, keeps_values(config));
     uint64_t ms = smaller(wall_ms, larger(a->newest_ms, r->wall_ms[1]));
     struct retire_trim trim = {(ms - smaller(ms, kept_ms)) >>
                                    ARCHIVE_SPAN_BITS << ARCHIVE_SPAN_BITS,

@@ -19,12 +19,11 @@
 
 #define ERASURE_RETIRE_BYTES ((size_t)1 << 20)
 
-/* The caller sets the first five, and zeroes the rest. */
+/* The caller sets the first four, and zeroes the rest. */
 struct erasure_retire {
     struct registry *registry; /* with an archive */
     struct erasure_table *table;
     const struct erasure_progress *progress;
-    uint64_t log_age_max_ms;
     uint64_t spare_bytes; /* see erasure_archive_limit() */
 
     uint64_t edition;  /* that the round covers; 0: there is no round */

@@ -41,7 +41,11 @@ static bool lacks_beginning(const struct shard *shard,
     uint64_t pause_ms = PAUSE_MS_DEFAULT;
 
     if (rules != NULL && request->complete) {
-        pause_ms = rules->window.age_max_ms;
+        pause_ms =
+            rules->window.age_max_ms < shard->options.config->retention_ms ||
+                    rules->window.channel.latest
+                ? rules->window.age_max_ms
+                : INDEX_UNLIMITED;
     } else if (rules != NULL && rules->abandon_ms > 0) {
         pause_ms = rules->abandon_ms;
     }

@@ -134,7 +134,7 @@ MEASURE(retention)
         uint64_t kept_ms = in->now_ms - smaller(in->now_ms, u->evicted_ms);
         uint64_t age_ms =
             r != NULL && r->history && r->keep == NAMESPACE_KEEP_ALL
-                ? smaller(r->window.age_max_ms, in->log_age_max_ms)
+                ? smaller(r->window.age_max_ms, in->config->retention_ms)
                 : 0;
 
         if (u->evicted_ms > 0 && kept_ms < age_ms) {
@@ -151,11 +151,11 @@ MEASURE(retention_age)
         for (size_t k = 0; k < t->count; k++) {
             const struct namespace_rules *r = t->items[k];
 
-            if (r->history && r->stated_age_ms > in->log_age_max_ms) {
+            if (r->history && r->stated_age_ms > in->config->retention_ms) {
                 add_named(list,
                           r->window.name_space,
                           r->stated_age_ms / 1000,
-                          in->log_age_max_ms / 1000);
+                          in->config->retention_ms / 1000);
             }
         }
     }

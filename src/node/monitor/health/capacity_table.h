@@ -43,7 +43,6 @@ struct capacity_inputs {
     /* Figures from layers that a core cannot include. */
     uint64_t connections;
     uint64_t erasure_bytes;
-    uint64_t log_age_max_ms;
     uint64_t issuers;
     uint64_t members;
     uint64_t members_max;

@@ -3,6 +3,7 @@
  * what many nodes report of a peer or a source is listed once. A node with an
  * error of its own cannot judge its sources and backends. */
 #include "src/node/monitor/health/health.h"
+#include "src/node/config/config_snapshot.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
@@ -809,6 +810,14 @@ static void check_shared(struct health *h)
         different =
             bytes_equal(n->is[VERSION], first->is[VERSION]) ? different : n;
         faulty = gauge(n, "catalog_faults") > 0 ? n : faulty;
+        if (gauge(n, "retention_held") > 0) {
+            ADD_ERROR(n,
+                      "retention_held",
+                      "The file of node %s would delete stored events, so the "
+                      "former retention still applies. Correct the file, "
+                      "or " CONFIG_SNAPSHOT_CONFIRM ".",
+                      n->name);
+        }
     }
     if (different != NULL) {
         ADD_WARNING(different,

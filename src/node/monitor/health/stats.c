@@ -66,6 +66,7 @@ static const struct stats_metric gauges[] = {
     METRIC(disk_size_bytes),
     METRIC(repairs_wanted),
     METRIC(catalog_faults),
+    METRIC(retention_held),
     METRIC(cluster_clock_wrong),
     METRIC(certificate_expiry_timestamp_seconds),
     METRIC(process_resident_memory_bytes),
