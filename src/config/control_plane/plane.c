@@ -365,14 +365,16 @@ static bool is_out_of_touch(const struct plane *p)
     return !p->ready || p->server.is_cut_off(p->server.context);
 }
 
-/* The same, but without the edits that would delete stored events. A member
- * that is out of touch cannot know which events its peers have. */
+/* The same, but without the edits that would delete stored events. A window
+ * applies to the peers too, whose events a member that is out of touch cannot
+ * know. */
 static int follow_harmless(struct plane *p,
                            const struct settings *settings,
                            struct plane_reading *r,
                            struct why *why)
 {
     struct plane_retention stored = {p->log, &p->catalog, p->config, &r->held};
+    struct plane_retention shared = stored;
     struct plane_work *w = &r->work;
     int rc;
 
@@ -381,10 +383,10 @@ static int follow_harmless(struct plane *p,
         return rc;
     }
     if (p->members_file != NULL && is_out_of_touch(p)) {
-        stored.log = NULL;
+        shared.log = NULL;
     }
     if (plane_retention_hold_sections(
-            &stored, &w->change.catalog, w->validated, &r->said)) {
+            &shared, &w->change.catalog, w->validated, &r->said)) {
         rc = follow_file(p, settings, r, why);
     }
     if (rc == 0 && plane_retention_hold_age(&stored, w->validated, &r->log)) {
