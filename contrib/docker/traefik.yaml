@@ -23,16 +23,14 @@ services:
     labels:
       traefik.enable: "true"
       traefik.http.routers.weir.rule: Host(`${WEIR_HOST:-localhost}`)
-      # With these, the sender of a streamed publish can read its results while
+      # With these, a response can reach the sender of a streamed publish while
       # it sends. contrib/proxies/traefik.yml explains them.
       traefik.http.routers.weir-lines.rule: >-
         Host(`${WEIR_HOST:-localhost}`) &&
         HeaderRegexp(`Content-Type`, `^application/x-ndjson`) &&
-        !HeaderRegexp(`Content-Length`, `.`) &&
-        !HeaderRegexp(`X-Forwarded-For`, `.`)
-      traefik.http.routers.weir-lines.middlewares: weir-duplex
-      traefik.http.middlewares.weir-duplex.headers.customRequestHeaders.Weir-Duplex: "true"
-      traefik.http.middlewares.weir-duplex.headers.customResponseHeaders.Connection: close
+        (!HeaderRegexp(`Content-Length`, `.`) || HeaderRegexp(`Weir-Duplex`, `.`))
+      traefik.http.routers.weir-lines.middlewares: weir-close
+      traefik.http.middlewares.weir-close.headers.customResponseHeaders.Connection: close
   traefik:
     image: traefik:v3
     restart: unless-stopped

@@ -24,8 +24,8 @@ http:
       tls: {}
     weir-lines:
       entryPoints: [websecure]
-      rule: Host(`events.example.com`) && HeaderRegexp(`Content-Type`, `^application/x-ndjson`) && !HeaderRegexp(`Content-Length`, `.`) && !HeaderRegexp(`X-Forwarded-For`, `.`)
-      middlewares: [weir-duplex, weir-retry]
+      rule: Host(`events.example.com`) && HeaderRegexp(`Content-Type`, `^application/x-ndjson`) && (!HeaderRegexp(`Content-Length`, `.`) || HeaderRegexp(`Weir-Duplex`, `.`))
+      middlewares: [weir-close, weir-retry]
       service: weir
       tls: {}
 
@@ -48,12 +48,12 @@ http:
     weir-retry:
       retry:
         attempts: 4
-    # Traefik drops parts of a body once the response has started, unless it
-    # closes the connection afterwards. With these headers, the sender of a
-    # streamed publish can read its results while it sends.
-    weir-duplex:
+    # Traefik delays an early response and drops parts of the body, unless it
+    # closes the connection afterwards. A streamed publish gets such a response
+    # after an error, or if its sender asks with Weir-Duplex. Never add that
+    # header here, because another proxy in front may drop parts too.
+    weir-close:
       headers:
-        customRequestHeaders: {Weir-Duplex: "true"}
         customResponseHeaders: {Connection: close}
 
   services:

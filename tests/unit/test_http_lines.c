@@ -5,7 +5,8 @@
 
 #include <stdio.h>
 
-#define PROXY "X-Forwarded-For: 192.0.2.1\r\n"
+#define DUPLEX "Weir-Duplex: true\r\n"
+#define EXPECT "Expect: 100-continue\r\n"
 #define CHUNKED SIZE_MAX
 #define END "\r\n0\r\n\r\n"
 
@@ -90,7 +91,7 @@ SHARD_CASE_IN(small_world(), a_client_may_send_for_long_before_it_reads)
     struct shard_peer *p = shard_world_connect(w);
 
     shard_peer_block(p);
-    begin(p, "", 20000);
+    begin(p, DUPLEX, 20000);
     for (int i = 0; i < 10; i++) {
         send_lines(p, 1000);
         tap_equal(p->sent.len, 0);
@@ -110,7 +111,7 @@ SHARD_CASE_IN(small_world(), at_the_limit_the_rest_is_dropped_and_reported)
 
     w->read_bytes_max = 4096;
     shard_peer_block(p);
-    begin(p, "", 200000);
+    begin(p, DUPLEX, 200000);
     send_lines(p, 100000);
     tap_check(p->sent.len > 0);
     tap_check(w->metrics.unfinished_bytes < w->unfinished.bytes_max / 4);
@@ -125,7 +126,7 @@ SHARD_CASE_IN(small_world(), at_the_limit_a_slow_reader_is_only_slowed_down)
     struct shard_peer *p = shard_world_connect(w);
 
     shard_peer_block(p);
-    begin(p, "", 100000);
+    begin(p, DUPLEX, 100000);
     send_lines(p, 50000);
     tap_check(w->log_count < 50000);
     (void)read_all(p);
@@ -137,7 +138,7 @@ SHARD_CASE_IN(small_world(), a_client_that_never_reads_is_closed)
     struct shard_peer *p = shard_world_connect(w);
 
     shard_peer_block(p);
-    begin(p, "", 20000);
+    begin(p, DUPLEX, 20000);
     send_lines(p, 10000);
     shard_world_wait(w, 2 * w->options.limits.write_timeout_ms + 1);
     tap_check(p->closed);
@@ -148,7 +149,7 @@ SHARD_CASE_IN(small_world(), a_proxy_gets_no_response_before_its_last_byte)
 {
     struct shard_peer *p = shard_world_connect(w);
 
-    begin(p, PROXY, 30002);
+    begin(p, "", 30002);
     for (int i = 0; i < 5; i++) {
         send_lines(p, 3000);
         pass(w, 1000);
@@ -173,7 +174,7 @@ static void flow(struct shard_peer *p, uint64_t ms)
 
 HTTP_CASE(a_proxy_gets_no_response_before_its_last_chunk)
 {
-    begin(p, PROXY, CHUNKED);
+    begin(p, "", CHUNKED);
     flow(p, 1000);
     pass(w, 1000);
     flow(p, 1000);
@@ -183,15 +184,10 @@ HTTP_CASE(a_proxy_gets_no_response_before_its_last_chunk)
     (void)read_all(p);
 }
 
-SHARD_CASE(no_pause_and_no_length_starts_the_response_behind_a_proxy)
+SHARD_CASE(no_pause_no_length_and_no_other_header_starts_the_response)
 {
     static const char *const fields[] = {
-        PROXY,
-        "Via: 1.1 proxy\r\n",
-        "Forwarded: for=192.0.2.1\r\n",
-        "x-forwarded-for: 192.0.2.1, 192.0.2.2\r\n",
-        "x-forwarded-for: 192.0.2.1\r\nx-forwarded-for: 192.0.2.2\r\n",
-        "x-forwarded-for: 192.0.2.1\r\nx-forwarded-host: h\r\n"};
+        "", EXPECT, "Weir-Duplex: false\r\n", "x-forwarded-for: 192.0.2.1\r\n"};
 
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
         struct shard_peer *p = shard_world_connect(w);
@@ -201,7 +197,7 @@ SHARD_CASE(no_pause_and_no_length_starts_the_response_behind_a_proxy)
         shard_peer_send(p, "2\r\n1\n\r\n");
         pass(w, w->options.limits.idle_timeout_ms - 100);
         flow(p, w->options.limits.request_timeout_ms + 500);
-        tap_equal(p->got.len, 0);
+        tap_equal(count_of(shard_peer_take(p), "200 OK"), 0);
         shard_peer_send(p, "0\r\n\r\n");
         pass(w, 100);
         tap_equal(count_of(shard_peer_take(p), "\"identifier\""),
@@ -209,34 +205,35 @@ SHARD_CASE(no_pause_and_no_length_starts_the_response_behind_a_proxy)
     }
 }
 
-HTTP_CASE(a_sender_that_waits_for_results_behind_a_proxy_is_told_the_remedy)
+HTTP_CASE(a_sender_that_waits_for_held_results_is_told_the_remedy)
 {
     struct bytes got;
 
-    begin(p, PROXY, CHUNKED);
+    begin(p, "", CHUNKED);
     shard_peer_send(p, "2\r\n1\n\r\n");
     pass(w, w->options.limits.idle_timeout_ms + 100);
     got = shard_peer_take(p);
     tap_equal(count_of(got, "\"identifier\""), 1);
-    tap_equal(count_of(got, "Weir-Duplex"), 1);
+    tap_equal(
+        count_of(got, "Weir-Duplex: true, which needs a full-duplex path"), 1);
 }
 
-SHARD_CASE_IN(small_world(), behind_a_proxy_too_many_results_end_the_request)
+SHARD_CASE_IN(small_world(), too_many_held_results_end_the_request)
 {
     struct shard_peer *p = shard_world_connect(w);
 
     w->read_bytes_max = 4096;
-    begin_with(p, "&end=true", PROXY, CHUNKED);
+    begin_with(p, "&end=true", "", CHUNKED);
     shard_peer_send(p, "30d40\r\n");
     send_lines(p, 100000);
     shard_peer_send(p, "\r\n0\r\n\r\n");
-    tap_equal(count_of(read_all(p), "too many results are unread"), 1);
+    tap_equal(count_of(read_all(p), "are unread. Results follow the body"), 1);
     tap_check(w->log_count < 100000 && !w->log[w->log_count - 1]->end);
 }
 
 HTTP_CASE(a_proxy_gets_its_response_with_the_first_results_of_a_long_body)
 {
-    begin(p, PROXY, 200000);
+    begin(p, "", 200000);
     for (int i = 0; i < 100000; i++) {
         shard_peer_send(p, "1\n");
     }
@@ -253,7 +250,7 @@ HTTP_CASE(a_proxy_gets_its_response_with_the_first_results_of_a_long_body)
 
 HTTP_CASE(a_proxy_gets_the_headers_of_a_short_body_with_its_results)
 {
-    begin(p, PROXY, 4);
+    begin(p, "", 4);
     shard_peer_send(p, "1\n2\n");
     while (shard_world_turn(w)) {
     }
@@ -280,7 +277,7 @@ SHARD_CASE_IN(busy_world(), reading_ahead_leaves_room_for_the_results_of_all)
     w->read_bytes_max = 16384;
     for (size_t i = 0; i < PROXIES; i++) {
         peers[i] = shard_world_connect(w);
-        begin(peers[i], PROXY, (size_t)LINES * LINE_LEN);
+        begin(peers[i], "", (size_t)LINES * LINE_LEN);
         for (size_t k = 0; k < LINES; k++) {
             shard_peer_send(peers[i], line);
         }
@@ -296,12 +293,9 @@ SHARD_CASE_IN(busy_world(), reading_ahead_leaves_room_for_the_results_of_all)
     tap_equal(w->log_count, (size_t)PROXIES * LINES);
 }
 
-SHARD_CASE(a_sender_that_waits_for_results_gets_them_as_it_goes)
+SHARD_CASE(a_sender_that_asks_for_early_results_gets_them_as_it_goes)
 {
-    static const char *const fields[] = {"",
-                                         "x-forwarded-for: 192.0.2.1\r\n",
-                                         PROXY "Expect: 100-continue\r\n",
-                                         PROXY "Weir-Duplex: true\r\n"};
+    static const char *const fields[] = {DUPLEX, DUPLEX EXPECT};
 
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
         struct shard_peer *p = shard_world_connect(w);
@@ -333,7 +327,7 @@ SHARD_CASE_IN(small_world(), a_sender_can_finish_after_the_node_has_stopped)
 
 HTTP_CASE(a_body_that_ends_early_gets_its_results_and_an_error)
 {
-    begin(p, PROXY, 100);
+    begin(p, "", 100);
     shard_peer_send(p, "1\n2\n3");
     shard_world_settle(w);
     shard_peer_end(p, false);
@@ -466,7 +460,7 @@ SHARD_CASE(a_body_that_breaks_off_publishes_its_lines_but_no_end)
     pass(w, w->options.limits.request_timeout_ms + 100);
     expect_response(p, 1, "timed out");
     p = shard_world_connect(w);
-    begin_with(p, ENDING, "", CHUNKED);
+    begin_with(p, ENDING, DUPLEX, CHUNKED);
     shard_peer_send(p, "2\r\n6\n\r\n");
     pass(w, w->options.limits.idle_timeout_ms + 100);
     tap_check(p->closed);

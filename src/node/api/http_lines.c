@@ -30,6 +30,9 @@
 
 #define REASON_CREDENTIAL "the credential was refused"
 #define REASON_UNREAD "too many results are unread"
+#define ADVICE_DUPLEX                                                       \
+    ". Results follow the body, unless the request has Weir-Duplex: true, " \
+    "which needs a full-duplex path"
 #define BUSY_MS 10 /* before a line is offered again that found no room */
 
 /* What is parsed at once of the bytes that were read ahead. */
@@ -242,10 +245,10 @@ static void flush(struct client *c, struct moment now)
     uint64_t due_ms;
 
     line_slots_send(&e->slots, &e->response, c);
-    /* This proxy would lose lines if the response started to make room. */
-    if (e->request.proxied && e->request.unread > 0 && !e->ended &&
+    /* A proxy could lose lines if the response started to make room. */
+    if (!e->request.duplex && e->request.unread > 0 && !e->ended &&
         is_full(c)) {
-        cut(c, PROBLEM_BUSY, REASON_UNREAD);
+        cut(c, PROBLEM_BUSY, REASON_UNREAD ADVICE_DUPLEX);
         line_slots_send(&e->slots, &e->response, c);
     }
     if (e->end.state == LINE_END_WAITING && is_answered(e)) {
@@ -260,7 +263,7 @@ static void flush(struct client *c, struct moment now)
     /* Go's proxies can cut off a response that follows the body's last byte at
      * once, so it then waits for the results. */
     if ((line_request_takes_response(&e->request) &&
-         (!e->request.proxied || is_answered(e))) ||
+         (e->request.duplex || is_answered(e))) ||
         (is_full(c) && !e->ended)) {
         line_response_start(&e->response, c, now);
     }
@@ -460,9 +463,8 @@ static void timeout(struct client *c, struct moment now)
     shard_count(c->shard, timeouts, 1);
     cut(c,
         PROBLEM_BUSY,
-        e->request.proxied && c->in.len == 0 && !e->busy
-            ? "timed out receiving a line. Behind this proxy, results come "
-              "after the body unless the request has Weir-Duplex: true"
+        !e->request.duplex && c->in.len == 0 && !e->busy
+            ? "timed out receiving a line" ADVICE_DUPLEX
             : "timed out receiving or queuing a line");
     flush(c, now);
 }

@@ -13,7 +13,7 @@
 struct client;
 
 /* Take over a request that was admitted and whose body is to come or is empty,
- * and begin its answer; or return what is wrong with its query. */
+ * and prepare its answer; or return what is wrong with its query. */
 enum problem http_lines(struct client *client, struct moment now);
 
 #endif

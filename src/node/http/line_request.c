@@ -19,8 +19,8 @@
 #define QUIET_LOOKS 8
 #define QUIET_BYTES 4096
 
-/* A sender that is not `proxied` gets its response at this look. */
-#define DIRECT_LOOKS 2
+/* A `duplex` sender gets a held response at this look. */
+#define DUPLEX_LOOKS 2
 
 static bool is_event_path(struct bytes path)
 {
@@ -40,51 +40,23 @@ INLINE_CALLS bool line_request_asked(const struct http_request *request)
            is_event_path(http_request_path(request));
 }
 
-/* 0 without a proxy, 1 behind a single proxy that never loses a body, and more
- * behind any other. HAProxy and Envoy, which lose none, write a header's name
- * in lower case, and Go's proxies cannot. A further address or header may come
- * from a second proxy. By default, nginx adds no header but speaks HTTP/1.0. */
-static size_t proxy_risk(const struct http_request *request)
-{
-    static const char *const names[] = {
-        "x-forwarded-for", "x-forwarded-host", "forwarded", "x-real-ip", "via"};
-    const struct http_head *head = http_request_head(request);
-    size_t risk = http_request_1_0(request) ? 2 : 0;
-
-    for (size_t i = 0; i < head->field_count; i++) {
-        struct bytes name;
-        struct bytes value = http_head_at(head, i, &name);
-        bool safe = bytes_equal_text(name, names[0]) &&
-                    memchr(value.data, ',', value.len) == NULL;
-
-        for (size_t k = 0; k < sizeof(names) / sizeof(names[0]); k++) {
-            risk += bytes_equal_nocase(name, names[k]) ? 2 - safe : 0;
-        }
-    }
-    return risk;
-}
-
-/* Go's servers, such as Traefik and Caddy, discard nothing after `Expect:
- * 100-continue`, and nginx does not pass that header on. With Weir-Duplex, the
- * sender or the proxy vouches for the path. Even then the response
- * waits for a moment: HAProxy 2.6 ends one that arrives with the 100. */
+/* After a 100, even a `duplex` response waits for a moment: HAProxy 2.6 ends
+ * one that arrives together with the 100. */
 void line_request_init(struct line_request *r,
                        struct client *c,
                        struct moment now)
 {
     const struct http_body *body = http_request_incoming(c->request);
     const struct shard_limits *limits = c->shard->options.rules.limits;
-    size_t risk = proxy_risk(c->request);
-    bool duplex = http_request_expects_continue(c->request) ||
-                  query_is_true(http_request_field(c->request, "weir-duplex"));
+    bool duplex = query_is_true(http_request_field(c->request, "weir-duplex"));
 
     *r = (struct line_request){
         .unread = body->chunked ? CHUNKED : smaller(body->left, CHUNKED - 1),
-        .proxied = risk > 1 && !duplex,
+        .holds_response = !duplex || http_request_expects_continue(c->request),
+        .duplex = duplex,
         .discard_max_ms = limits->idle_timeout_ms};
-    r->holds_response = risk > 0 || r->unread <= limits->body_bytes_max;
     r->look_ms =
-        r->holds_response && !r->proxied ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
+        r->holds_response && duplex ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
     buffer_init(&r->ahead, limits->body_bytes_max);
 }
 
@@ -150,7 +122,7 @@ bool line_request_look(struct line_request *r, struct moment now, bool delayed)
     }
     r->look_bytes = 0;
     r->quiet_looks = flows && r->discarding ? 0 : r->quiet_looks + 1;
-    if (r->quiet_looks >= (r->proxied ? QUIET_LOOKS : DIRECT_LOOKS)) {
+    if (r->quiet_looks >= (r->duplex ? DUPLEX_LOOKS : QUIET_LOOKS)) {
         r->holds_response = false;
     }
     r->look_ms = r->unread > 0 && (r->holds_response || r->discarding)

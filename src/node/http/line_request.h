@@ -3,14 +3,16 @@
  * start and when the connection may close.
  *
  * nginx stops sending a body as soon as it sees the response's headers, and
- * Traefik and Caddy then drop lines from it without a trace. A pause does not
- * show whether a sender waits for results or is only slow. So behind such a
- * proxy, the response starts when the body has arrived or the node has given up
- * on it. To make that soon, the last limits.body_bytes_max of a body of known
- * length may be read ahead of the parser.
+ * Traefik and Caddy then drop lines from it without a trace. A request does not
+ * show whether it has passed such a proxy, and a pause does not show whether
+ * its sender waits for results or is only slow. So the response starts when the
+ * body has arrived or the node has given up on it. To make that soon, the last
+ * limits.body_bytes_max of a body of known length may be read ahead of the
+ * parser.
  *
- * Behind another proxy, or if the body is short enough to be read ahead, the
- * response waits for half a second at most. Other senders get it at once.
+ * Only a sender that vouches for its path with Weir-Duplex gets the response
+ * earlier. `Expect: 100-continue` is no such promise: curl adds it by itself,
+ * and a proxy can pass it on without being full duplex.
  *
  * When the node gives up on a body, it reads past the rest: a client that is
  * still sending would otherwise fail before it has read its results. */
@@ -30,7 +32,7 @@ struct line_request {
     size_t ahead_used;
 
     bool holds_response;
-    bool proxied; /* by a proxy that may lose a part of the body */
+    bool duplex; /* the sender has asked for results while it sends */
     bool discarding;
     bool progress;
     unsigned quiet_looks;

@@ -60,14 +60,17 @@ def certificate(cluster, at):
 
 
 def nginx(cluster, at, port):
-    """Around the file is what Debian's nginx.conf cannot do without."""
-    file = example("nginx.conf", cluster, at, {
+    return nginx_options(at, example("nginx.conf", cluster, at, {
         "listen 443": f"listen 127.0.0.1:{port}",
         "/etc/ssl/app.example.com.pem": str(certificate(cluster, at)),
         "/etc/ssl/private/app.example.com.key": str(certificate(cluster, at)),
         "/etc/ssl/events.example.com.pem": str(certificate(cluster, at)),
         "/etc/ssl/private/events.example.com.key":
-            str(certificate(cluster, at))})
+            str(certificate(cluster, at))}))
+
+
+def nginx_options(at, file):
+    """Around the file is what Debian's nginx.conf cannot do without."""
     kinds = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
     paths = "".join(f"{kind}_temp_path {at}/{kind};" for kind in kinds)
     user = "user root;" if os.getuid() == 0 else ""
