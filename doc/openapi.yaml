@@ -58,8 +58,7 @@ paths:
         - name: Weir-Duplex
           in: header
           description: Send the results of NDJSON lines before the body has
-            ended, even behind a proxy. A proxy that is not full duplex then
-            loses lines.
+            ended. A proxy that is not full duplex then loses lines.
           schema: {type: boolean}
         - name: channel
           in: query
