@@ -479,6 +479,18 @@ void limit_leave_user(struct client *client)
     }
 }
 
+void limit_set_aside(struct client *c)
+{
+    const struct shard_options *o = &c->shard->options;
+    size_t max = o->rules.limits->user_connections_max * LIMIT_ASIDE_PER_SOCKET;
+    uint64_t whose = c->rare->counted_user - LIMIT_SOCKET + LIMIT_ASIDE;
+
+    if (max > 0 && limiter_enter(o->limiter, whose, max) > 0) {
+        limit_leave_user(c);
+        c->rare->counted_user = whose;
+    }
+}
+
 /* All of a user's tabs may reconnect together, so the burst covers every
  * connection and subscription that the other limits allow. A subscribe costs 60
  * units. */

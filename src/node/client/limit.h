@@ -75,11 +75,16 @@ enum limit_kind {
     LIMIT_POLL,
     LIMIT_LINES, /* an NDJSON publish */
     LIMIT_PAGE,  /* any other request for history */
+    LIMIT_ASIDE, /* an event stream that may be dead: limit_set_aside() */
 };
 
 /* A tab may load a page of each of its rooms at once, so their allowance is a
  * multiple. */
 #define LIMIT_PAGES_PER_SOCKET 16
+
+/* A proxy can take a quarter of an hour to give up a dead stream, and a phone
+ * can lose all of its streams several times meanwhile. */
+#define LIMIT_ASIDE_PER_SOCKET 4
 
 /* Count the connection for the user of `grant`, instead of any earlier user,
  * until limit_leave_user(). A refusal changes nothing. At the limit, the
@@ -89,6 +94,9 @@ enum problem limit_enter_user(struct client *client,
                               const struct grant *grant,
                               enum limit_kind kind);
 void limit_leave_user(struct client *client);
+
+/* Count a LIMIT_SOCKET as LIMIT_ASIDE from now on, if that count has room. */
+void limit_set_aside(struct client *c);
 
 /* Count a request that stays, for its user and, behind a proxy, its address,
  * until owner_end_request(). A second call changes nothing. `grant` is NULL if

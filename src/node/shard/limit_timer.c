@@ -18,10 +18,11 @@
 
 #define PONG_MS 2500
 
-/* The streams of a user who has too many take turns no more often than this. */
+/* A younger stream is taken to be alive, so a burst of streams meets the limit.
+ */
 #define STREAM_AGE_MS 30000
 
-static_assert(4 * ROUND_MS + PONG_MS + TICK_MS < LIMIT_WAIT_MS,
+static_assert(3 * ROUND_MS + PONG_MS + TICK_MS < LIMIT_WAIT_MS,
               "a dead connection gives way before the new one is refused");
 
 static bool is_probing(const struct shard *shard)
@@ -40,40 +41,26 @@ uint64_t limit_timer_due_ms(const struct shard *shard)
     return counts ? q->limited_tick_ms + ROUND_MS : MOMENT_NEVER;
 }
 
-/* A client that is only slow learns why, and its place is free at once. No more
- * streams end until a request finds no room again, because they may be alive.
- */
-static void give_way(struct client *c, struct moment now)
-{
-    uint64_t whose = c->rare->counted_user;
-
-    connection_record_end(c, CONNECTION_END_REPLACED, 0);
-    limit_leave_user(c);
-    if (client_is_ws(c)) {
-        c->protocol->expire(c, now, PROBLEM_LIMIT_USER_CONNECTIONS);
-    } else {
-        c->protocol->leave(c, now);
-        (void)limiter_want(c->shard->options.limiter, now, whose, SIZE_MAX);
-    }
-}
-
 /* A probe begins again if it belongs to an earlier request, or if the node
- * would not have read the pong. Streams get a round more, so that dead
- * WebSockets go first. */
+ * would not have read the pong. A client that is only slow learns why it is
+ * closed, and its place is free at once. */
 static void probe(struct client *c, struct moment now)
 {
     uint64_t *due_ms = &c->rare->probe_due_ms;
 
-    if (*due_ms == 0 || now.mono_ms > *due_ms + LIMIT_WAIT_MS ||
-        !(c->blocked || client_wants_read(c))) {
-        *due_ms = now.mono_ms + PONG_MS + (client_is_ws(c) ? 0 : ROUND_MS);
-        if (client_is_ws(c)) {
-            (void)ping_send(c, delivery_output(c));
+    if (!client_is_ws(c)) {
+        if (c->state == CLIENT_STREAM &&
+            now.wall_ms - c->opened_ms >= STREAM_AGE_MS) {
+            limit_set_aside(c);
         }
-    } else if (now.mono_ms >= *due_ms &&
-               (client_is_ws(c) ||
-                now.wall_ms - c->opened_ms >= STREAM_AGE_MS)) {
-        give_way(c, now);
+    } else if (*due_ms == 0 || now.mono_ms > *due_ms + LIMIT_WAIT_MS ||
+               !(c->blocked || client_wants_read(c))) {
+        *due_ms = now.mono_ms + PONG_MS;
+        (void)ping_send(c, delivery_output(c));
+    } else if (now.mono_ms >= *due_ms) {
+        connection_record_end(c, CONNECTION_END_REPLACED, 0);
+        limit_leave_user(c);
+        c->protocol->expire(c, now, PROBLEM_LIMIT_USER_CONNECTIONS);
     }
 }
 

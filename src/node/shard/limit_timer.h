@@ -6,10 +6,11 @@
  * While a request waits for limits.user_connections_max, every shard probes the
  * connections of that user. The node cannot otherwise see that a client has
  * vanished, because a proxy acknowledges the packets in its place. A WebSocket
- * gives way if it does not respond to a ping. An event stream cannot respond,
- * so one that is not new is ended for each request: a reader that is still
- * there continues from its cursor. Nobody is probed while the user is within
- * the limit. */
+ * is closed if it does not respond to a ping. An event stream cannot respond,
+ * and ending a live one could lose events. So one that is not new stays open,
+ * and only gives up its place (limit_set_aside()). A dead stream ends when TCP
+ * gives up, on this node (liveness.h) or on the proxy. Nobody is probed while
+ * the user is within the limit. */
 #ifndef NODE_SHARD_LIMIT_TIMER_H
 #define NODE_SHARD_LIMIT_TIMER_H
 
