@@ -338,18 +338,6 @@ static void say_doubt(const char *setting, const char *reason)
     say_line("weir serve", "warning: %s: %s", setting, reason);
 }
 
-/* A note and no warning, because an application may trust its users. */
-static void say_users_to_fill(uint64_t users)
-{
-    if (users < SETTINGS_LOAD_USERS) {
-        say_line("weir serve",
-                 "note: %d user%s within their limits can fill the log in "
-                 "a day; set or lower bytes_per_day, or raise log.bytes_max",
-                 (int)users,
-                 users == 1 ? "" : "s");
-    }
-}
-
 /* Root reads every file, but a service manager starts the node as its user. */
 static void say_verdict(const char *config, const struct settings *s)
 {
@@ -389,9 +377,7 @@ static int read_config(const struct options *o, struct settings *s)
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);
-    settings_doubts_check(s, say_doubt);
     settings_doubts_cluster(s, say_doubt);
-    say_users_to_fill(settings_doubts_users_to_fill(s));
     if (plane_check((struct plane_source){s, &said}, &warnings, &why) != 0) {
         return options_fail(o, &why);
     }

@@ -10,7 +10,6 @@
 #include "base/larger.h"
 #include "base/text.h"
 #include "base/texts.h"
-#include "proto/appsync/client_msg.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
 #include "src/config/load/settings_load.h"
@@ -385,47 +384,6 @@ static void doubt_retired(const struct texts *names, doubt_teller *tell)
     }
 }
 
-/* IAM is left out, because most of its callers are backends. */
-static bool users_publish(const struct settings *s,
-                          const struct settings_namespace *n)
-{
-    struct bytes name = n->rules.window.name_space;
-    unsigned modes = modes_of(s, &n->rules, true);
-    bool may = (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0;
-
-    for (size_t i = 0; i < s->api.rules->provider_count; i++) {
-        const struct auth_provider *p = &s->api.rules->providers[i];
-
-        may |= (modes & AUTH_BIT(p->mode)) != 0 &&
-               permissions_may_publish(p, name);
-    }
-    return may && !bytes_equal_text(name, NAMESPACE_SYSTEM) &&
-           (n->source.engine == NULL || n->source.publish);
-}
-
-void settings_doubts_check(const struct settings *s, doubt_teller *tell)
-{
-    const struct shard_limits *l = &s->api.limits;
-
-    for (size_t i = 0; i < s->namespace_count; i++) {
-        const struct namespace_rules *r = &s->namespaces[i].rules;
-        uint64_t any = has_user_limit(r) | r->rates.events_per_s |
-                       r->rates.bytes_per_s | l->key.events_per_s |
-                       l->key.bytes_per_s | l->address.events_per_s |
-                       l->address.bytes_per_s | s->user_limit.events |
-                       s->user_limit.bytes | s->user_limit.bytes_per_day;
-        AUTO_FREE char *name = texts_string(r->window.name_space);
-
-        if (any == 0 && users_publish(s, &s->namespaces[i])) {
-            warn(tell,
-                 "user_limit",
-                 "users may publish to namespace \"%s\" without a "
-                 "limit; add limits.user_limit { events = 100; period = 10s }",
-                 name);
-        }
-    }
-}
-
 /* The names of peers are looked up only if this node is on loopback, so that a
  * slow resolver does not delay the start of a working node. A socket on ::
  * reaches both families. */
@@ -458,32 +416,6 @@ void settings_doubts_cluster(const struct settings *s, doubt_teller *tell)
             warn(tell, "cluster.join", "%s is of the other IP version", text);
         }
     }
-}
-
-/* Superseded values and events without history leave a full log first, and a
- * namespace with log_bytes_max refuses publishes instead of filling it. */
-uint64_t settings_doubts_users_to_fill(const struct settings *s)
-{
-    struct config_node node = settings_load_node(s);
-    uint64_t bytes = 0;
-
-    for (size_t i = 0; i < s->namespace_count; i++) {
-        struct namespace_rules r = s->namespaces[i].rules;
-        const struct namespace_user_limit *l = &r.user_limit;
-        uint64_t rate;
-
-        namespace_inherit_limit(&r, &node.user_limit);
-        rate =
-            limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX);
-        /* Half, because the cost counts a refill, which a rate includes. */
-        rate *= DAY / 2 / l->period_ms;
-        if (users_publish(s, &s->namespaces[i]) && r.history &&
-            r.keep == NAMESPACE_KEEP_ALL && r.log_bytes_max == 0) {
-            bytes += limiter_stricter(l->bytes_per_day, rate);
-        }
-    }
-    bytes = smaller(bytes, node.log_bytes_max) * settings_load_quota_cost(s);
-    return bytes > 0 ? (node.log_bytes_max - 1) / bytes + 1 : UINT64_MAX;
 }
 
 void settings_doubts_tell(const struct settings *s,

@@ -15,17 +15,9 @@ void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
                           doubt_teller *tell);
 
-/* The same for --check only: users without a rate limit, which a private
- * service may intend, and code, which a running node reports itself. */
-void settings_doubts_check(const struct settings *s, doubt_teller *tell);
-
 /* The same for addresses with which no cluster can form. Not for a reload,
  * because it can block on the resolver. An unknown name causes no warning. */
 void settings_doubts_cluster(const struct settings *s, doubt_teller *tell);
-
-/* How many users at their limits, through all nodes, can fill the log in a
- * day. UINT64_MAX: no namespace with history has such limits. */
-uint64_t settings_doubts_users_to_fill(const struct settings *s);
 
 /* Why no page has this origin; NULL: one may. */
 const char *settings_doubts_origin(const char *origin);

@@ -110,21 +110,6 @@ bool permissions_reach(const struct texts *patterns, struct bytes name_space)
     return false;
 }
 
-bool permissions_may_publish(const struct auth_provider *provider,
-                             struct bytes name_space)
-{
-    bool may =
-        permissions_omitted(provider) ||
-        provider->claims[RIGHT_PUBLISH] != NULL ||
-        permissions_reach(&provider->patterns[RIGHT_PUBLISH], name_space);
-
-    for (size_t i = 0; i < provider->role_count; i++) {
-        may |= permissions_reach(&provider->roles[i].patterns[RIGHT_PUBLISH],
-                                 name_space);
-    }
-    return may && permissions_reach(&provider->within, name_space);
-}
-
 /* The claims with the issuer's tenant as a last member "tenant", which hides
  * any claim of that name. `room` is a zeroed buffer. */
 static struct bytes with_tenant(const struct auth_provider *p,

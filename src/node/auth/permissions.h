@@ -25,10 +25,6 @@ bool permissions_omitted(const struct auth_provider *p);
 /* Whether one of the patterns could match a channel of the namespace. */
 bool permissions_reach(const struct texts *patterns, struct bytes name_space);
 
-/* Whether some token of the provider could publish to the namespace. */
-bool permissions_may_publish(const struct auth_provider *provider,
-                             struct bytes name_space);
-
 /* Whether the token has one of the provider's roles. */
 bool permissions_has_role(const struct auth_provider *provider,
                           struct bytes claims);
