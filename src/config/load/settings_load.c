@@ -472,18 +472,15 @@ void settings_load_compatibility(const struct settings *s,
                                          : s->resume_long_ids == 0;
 }
 
-/* cluster.join may be one name for all nodes. A user can spend the quota and a
- * day's refill, and a record of 2 KB takes a page of 4 KB. */
-uint64_t settings_load_quota_cost(const struct settings *s)
-{
-    bool alone = s->cluster.listen.host[0] == '\0';
-
-    return (alone ? 1 : larger(s->cluster_join.count, 3)) * 2 * 2;
-}
-
-/* With limits.user_limit.events, the other limits for users have defaults. The
- * subscribe rate lets a full tab reconnect and load its pages every 5 seconds.
- */
+/* By default, one user's history may take a quarter of the log, through all
+ * nodes together. cluster.join may be one name for all of them, and a record of
+ * 2 KB takes a page of 4 KB. A new channel takes less of the index than of the
+ * quota.
+ *
+ * With limits.user_limit.events, the other limits for users have defaults. It
+ * then takes 20 users, each with a quota and a day's refill, to fill the log in
+ * a day. The subscribe rate lets a full tab reconnect and load its pages every
+ * 5 seconds. */
 static void derive_limits(const struct settings *s, struct config_node *node)
 {
     struct namespace_user_limit *user = &node->user_limit;
@@ -493,11 +490,15 @@ static void derive_limits(const struct settings *s, struct config_node *node)
     if (on && user->bytes == 0) {
         user->bytes = larger(user->events * 10 * K, 1 * M);
     }
-    if (on && user->bytes_per_day == 0) {
-        uint64_t share = node->log_bytes_max / SETTINGS_LOAD_USERS;
+    if (user->bytes_per_day == 0) {
+        bool alone = s->cluster.listen.host[0] == '\0';
+        uint64_t nodes = alone ? 1 : larger(s->cluster_join.count, 3);
+        uint64_t records = node->log_bytes_max / 2 / nodes;
 
+        user->history_bytes =
+            smaller(records / 4, s->server.log.index_bytes_max / nodes);
         user->bytes_per_day =
-            smaller(share / settings_load_quota_cost(s), NAMESPACE_QUOTA_MAX);
+            on ? smaller(records / 20 / 2, NAMESPACE_QUOTA_MAX - 1) : 0;
     }
     if (l->user_subscribes_per_min == SETTINGS_UNSET) {
         l->user_subscribes_per_min = on ? 24 * l->subscriptions_max : 0;

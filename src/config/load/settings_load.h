@@ -34,11 +34,4 @@ int settings_load_sink(struct sink_options *sink,
 /* Add the files that settings_load() reads. */
 void settings_load_files(const struct settings *s, struct texts *files);
 
-/* With the derived daily quota, it takes so many users to fill the log. */
-#define SETTINGS_LOAD_USERS 20
-
-/* The most bytes of the log that one user can take in a day, through all nodes,
- * for each byte of a daily quota. */
-uint64_t settings_load_quota_cost(const struct settings *s);
-
 #endif

@@ -187,20 +187,23 @@ static void add_user(struct shard *shard,
     (void)warn_if_near(shard, auth->grant, problem, *cost);
 }
 
-/* As in add_user(), a debt does not outlast the limit that caused it. */
+/* As in add_user(), a debt does not outlast the limit that caused it. The
+ * default quota is one for all namespaces, so their number does not matter. */
 struct limiter_cost limit_quota(const struct authorization *auth)
 {
     uint64_t max = auth->rules->user_limit.bytes_per_day;
     uint64_t key[] = {auth->grant->user, auth->rules->name, max};
-    uint64_t whose = hash_checksum(bytes_of(key, sizeof(key)));
+    size_t len = auth->rules->default_quota ? sizeof(key[0]) : sizeof(key);
+    uint64_t whose = hash_checksum(bytes_of(key, len));
 
     return (struct limiter_cost){
         .whose = whose, .per_s = has_user_limit(auth) ? max : 0, .daily = true};
 }
 
-/* Unlike a rate, the quota never passes more than all of it at once. Events
- * that repeat stored ones need none of it, but are looked up only near its
- * end. */
+/* Unlike a rate, a quota that is set never passes more than all of it at once.
+ * The default one does, because in a small log it can be less than one event.
+ * Events that repeat stored ones need none of it, but are looked up only near
+ * its end. */
 static INLINE_NEVER bool exceeds_quota(struct shard *shard,
                                        const struct authorization *auth,
                                        struct bytes channel,
@@ -209,6 +212,7 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
 {
     const struct shard_options *o = &shard->options;
     struct limiter_cost cost = limit_quota(auth);
+    uint64_t most = auth->rules->default_quota ? UINT64_MAX : cost.per_s;
     const struct bytes *keys;
     struct user_keys room;
     struct vector_entry name;
@@ -216,7 +220,7 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
     cost.amount = bytes + msg->event_count * (USAGE_RECORD_BYTES + channel.len);
     cost.burst = cost.per_s;
     if (!warn_if_near(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA, cost) &&
-        cost.amount <= cost.per_s) {
+        cost.amount <= most) {
         return false;
     }
     keys = user_keys_of(auth->grant, msg, &room)->keys;
@@ -226,7 +230,7 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
                 USAGE_RECORD_BYTES + channel.len + msg->events[i].len;
         }
     }
-    return cost.amount > cost.per_s ||
+    return cost.amount > most ||
            (cost.amount > 0 &&
             !limiter_spend(o->limiter, shard->now, &cost, 1, LIMITER_LOOK));
 }

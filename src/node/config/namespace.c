@@ -5,9 +5,13 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
+#include "proto/appsync/channel_name.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define DAY_S 86400
+#define QUOTA_MIN 1024 /* a smaller one could overflow the limiter */
 
 void namespace_table_done(struct namespace_table *t)
 {
@@ -88,6 +92,22 @@ const struct namespace_rules *namespace_table_find(
                : NULL;
 }
 
+/* A user can spend a quota at once, and another on each day for which the
+ * events stay. Values have a bounded part of the log, and superseded ones leave
+ * first. The other APIs come from AWS's requests, and AWS has no such quota. */
+static uint64_t default_quota(const struct namespace_rules *rules,
+                              uint64_t history_bytes)
+{
+    uint64_t quota =
+        history_bytes * DAY_S / (DAY_S + rules->source_age_ms / 1000);
+
+    if (history_bytes == 0 || rules->keep == NAMESPACE_KEEP_LATEST ||
+        channel_name_api(rules->window.name_space).len > 0) {
+        return 0;
+    }
+    return smaller(larger(quota, QUOTA_MIN), NAMESPACE_QUOTA_MAX - 1);
+}
+
 /* The catalog omits zeros, so 0 means that a limit is not set. Events without
  * history leave a full log first, so they need no quota. A shorter period must
  * not make the burst of bytes smaller. */
@@ -107,6 +127,12 @@ void namespace_inherit_limit(struct namespace_rules *rules,
                      all->period_ms;
     }
     if (own->bytes_per_day == 0 && rules->history) {
-        own->bytes_per_day = all->bytes_per_day;
+        uint64_t quota = default_quota(rules, all->history_bytes);
+
+        rules->default_quota = quota > 0;
+        own->bytes_per_day = limiter_stricter(all->bytes_per_day, quota);
+    }
+    if (own->bytes_per_day == NAMESPACE_QUOTA_MAX) {
+        own->bytes_per_day = 0;
     }
 }

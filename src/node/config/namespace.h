@@ -47,7 +47,8 @@ enum namespace_keep {
     NAMESPACE_KEEP_LATEST,
 };
 
-#define NAMESPACE_QUOTA_MAX (UINT64_C(8) << 30) /* of bytes_per_day */
+/* The highest bytes_per_day, which stands for no quota. */
+#define NAMESPACE_QUOTA_MAX (UINT64_C(8) << 30)
 
 /* What one user may publish in a period; 0: no limit. */
 struct namespace_user_limit {
@@ -55,6 +56,10 @@ struct namespace_user_limit {
     uint64_t bytes;
     uint64_t period_ms;
     uint64_t bytes_per_day; /* of the log, whatever the period is */
+
+    /* Only of the node: the bytes of history that one user may have in the log
+     * through it. 0: the node's file sets bytes_per_day instead. */
+    uint64_t history_bytes;
 };
 
 struct namespace_rules {
@@ -73,6 +78,7 @@ struct namespace_rules {
     uint64_t update_interval_ms; /* the least of a reader of values; 0: none */
     bool presence;
     bool inherits_limit;    /* it sets no part of user_limit itself */
+    bool default_quota;     /* one allowance serves all such namespaces */
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */
     uint64_t presence_grace_ms;
@@ -95,7 +101,8 @@ struct namespace_rules {
     struct log_window window; /* includes the scoped name */
 };
 
-/* Complete a namespace's user_limit with `all`, which is the node's. */
+/* Complete a namespace's user_limit with `all`, which is the node's. Its
+ * retention must be settled. */
 void namespace_inherit_limit(struct namespace_rules *rules,
                              const struct namespace_user_limit *all);
 
