@@ -103,8 +103,9 @@
     SIZE(in "user_limit.bytes_per_day", l.bytes_per_day, "0", 0, \
          NAMESPACE_QUOTA_MAX, \
          "Bytes of the log that one user's events in a namespace may take in " \
-         "a day, on each node. API keys are exempt. " no_quota, AGAIN)
-#define INHERITED "With 0, limits.user_limit applies, by default no limit."
+         "a day, on each node. API keys are exempt. 8G means no limit. " \
+         no_quota, AGAIN)
+#define INHERITED "With 0, limits.user_limit applies."
 
 #define PEM(name, field, ...) \
     ENTRY(SETTINGS_TEXT, name, field, "", 0, BACKEND_AUTH_PEM_BYTES_MAX, NULL, \
