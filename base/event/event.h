@@ -136,7 +136,8 @@ struct bytes event_namespace(struct bytes channel);
 #define EVENT_GONE_EPOCH "/_epoch"
 
 /* Among the names of a blank stand-in: it is for records that an engine deleted
- * unread, which can lie between the retained events of a channel. */
+ * unread, or that exceed the limits of an event. They can lie between the
+ * retained events of a channel. */
 #define EVENT_GONE_UNREAD "/_unread"
 
 /* Whether one of the events that a stand-in is for may have been on `channel`,

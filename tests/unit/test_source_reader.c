@@ -33,7 +33,7 @@ TAP_CASE(an_event_follows_the_last_event_across_holes_and_bad_records)
     record(&g, 4, "{");
     give_record(&g, 5, &(struct engine_record){.too_large = true});
     record(&g, 7, "7");
-    tap_equal_text(said(&g), "bad 4;bad 5;7<2;");
+    tap_equal_text(said(&g), "bad 4;bad 5;lost 5<2;7<5;");
     tap_equal_text(g.parts[0].event->channel, "/orders/a");
     tap_equal(g.parts[0].event->time_ms, 7);
     tap_equal(stat_of(&g).records, 5);

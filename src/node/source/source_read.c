@@ -337,9 +337,7 @@ static bool was_erased(struct source_reader *r,
 }
 
 /* A skip would also end the history before it. A blank stand-in does not. */
-static void take_loss(struct source_reader *r,
-                      struct source_part *p,
-                      uint64_t to)
+static void add_gap(struct source_reader *r, struct source_part *p, uint64_t to)
 {
     CLEANUP(buffer_done) struct buffer names = {.cap = UINT8_MAX};
     struct event *event;
@@ -348,8 +346,15 @@ static void take_loss(struct source_reader *r,
     event = event_new(buffer_view(&names), bytes_of(NULL, 0));
     event->gone = true;
     event->blank = EVENT_BLANK_EXPIRED;
-    tell_unread(r, p, to);
     add_event(r, p, event, to);
+}
+
+static void take_loss(struct source_reader *r,
+                      struct source_part *p,
+                      uint64_t to)
+{
+    tell_unread(r, p, to);
+    add_gap(r, p, to);
 }
 
 /* Compaction keeps the last record of a key, so the first record that shows a
@@ -402,6 +407,9 @@ static void take_record(struct source_reader *r,
     }
     if (event != NULL) {
         add_event(r, p, event, frame->number);
+    } else if (source_record_is_loss(reason) && !r->source->options.latest) {
+        /* A reader of values could only load the older value again. */
+        add_gap(r, p, frame->number);
     }
     if (frame->number <= p->counted) {
         return;

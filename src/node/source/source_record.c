@@ -9,6 +9,10 @@
 /* A schema registry's serializers put a zero and a schema ID before a value. */
 #define REGISTRY_BYTES 5
 
+static const char too_large[] =
+    "the record is too large: an event has at most 240 KB";
+static const char too_deep[] = "the value is JSON that is nested too deeply";
+
 /* How other values begin. No JSON text begins like one of these. */
 static const struct {
     struct bytes start;
@@ -51,10 +55,10 @@ static const char *value_fault(const struct engine_record *record,
         return NULL;
     }
     if (problem == PROBLEM_EVENT_TOO_LARGE) {
-        return "the record is too large: an event has at most 240 KB";
+        return too_large;
     }
     if (problem == PROBLEM_EVENT_TOO_DEEP) {
-        return "the value is JSON that is nested too deeply";
+        return too_deep;
     }
     for (size_t i = 0; i < sizeof(framings) / sizeof(framings[0]); i++) {
         if (bytes_starts_with(framed, framings[i].start)) {
@@ -126,6 +130,11 @@ struct event *source_record_event(const struct source_rules *rules,
     event->time_ms = record.time_ms;
     event->end = ends_stream(&record);
     return event;
+}
+
+bool source_record_is_loss(const char *reason)
+{
+    return reason == too_large || reason == too_deep;
 }
 
 bool source_record_misplaced(const struct source_rules *rules,

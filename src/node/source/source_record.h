@@ -13,6 +13,10 @@ struct event *source_record_event(const struct source_rules *rules,
                                   struct bytes body,
                                   const char **ret_reason);
 
+/* Whether that reason is only one of weir's limits. The producer then meant the
+ * record as an event, so readers must learn that they miss it. */
+bool source_record_is_loss(const char *reason);
+
 /* With `publish`, a channel has one partition, and its cursors list no other.
  * Whether the event was read from another one. */
 bool source_record_misplaced(const struct source_rules *rules,
