@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/event/event.h"
 #include "src/config/settings/settings_source.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/config_sink.h"
@@ -104,6 +105,50 @@ const struct resource *compile_sources_find_moved(
                               "every cluster",
                               setting);
                 return catalog_namespace(catalog, bytes_text(now->name_space));
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool takes(const struct source_rules *s, size_t index, uint64_t origin)
+{
+    return s != NULL && index < s->count && s->partitions[index].taken &&
+           s->partitions[index].origin == origin;
+}
+
+const struct resource *compile_sources_find_returned(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    const struct vector *read,
+    struct why *why)
+{
+    for (size_t i = 0; i < next->source_count; i++) {
+        const struct source_rules *now = next->sources[i]->source;
+        struct bytes name = bytes_text(now->name_space);
+        const struct namespace_rules *old = apis_namespace(before, name);
+        const struct log_window *kept = apis_window(before, name);
+
+        /* An undeclared namespace has no rules, but keeps its values. */
+        if (!now->options.latest ||
+            (kept != NULL &&
+             kept->channel.source == next->sources[i]->window.channel.source)) {
+            continue;
+        }
+        for (size_t p = 0; p < now->count; p++) {
+            uint64_t origin = now->partitions[p].origin;
+
+            if (now->partitions[p].taken &&
+                event_number(vector_get(read, origin)) > 0 &&
+                !takes(old != NULL ? old->source : NULL, p, origin)) {
+                (void)why_set(why,
+                              RC_MALFORMED,
+                              "source: the values that were read with these "
+                              "settings ended when the settings changed; to "
+                              "read them again, also raise source.generation, "
+                              "in every cluster");
+                return catalog_namespace(catalog, name);
             }
         }
     }

@@ -4,6 +4,7 @@
 #ifndef CONFIG_COMPILE_COMPILE_SOURCES_H
 #define CONFIG_COMPILE_COMPILE_SOURCES_H
 
+#include "base/event/vector.h"
 #include "src/config/compile/config_compile.h"
 
 /* Fill `s->sources` from the snapshot's APIs. A source that conflicts with
@@ -21,6 +22,17 @@ const struct resource *compile_sources_find_moved(
     const struct config_snapshot *next,
     const struct config_snapshot *before,
     const struct catalog *catalog,
+    struct why *why);
+
+/* The namespace of values that `next` returns to a partition that it has left,
+ * and whose position the log still has in `read`; NULL: there is none. The log
+ * drops the values of such a partition, and the source would not read them
+ * again. */
+const struct resource *compile_sources_find_returned(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    const struct vector *read,
     struct why *why);
 
 /* The namespace whose change of `keep` or retention would stop an added sink;

@@ -32,6 +32,7 @@
 #include "src/node/auth/token.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/config_sink.h"
+#include "storage/log/log_seek.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -142,6 +143,13 @@ static const struct resource *validate(void *context,
         return catalog_same(c, error->resource);
     }
     r = compile_sources_find_moved(w->validated, p->config, c, why);
+    if (r == NULL && p->log != NULL) {
+        struct vector read;
+
+        log_seek_vector(p->log, &read);
+        r = compile_sources_find_returned(
+            w->validated, p->config, c, &read, why);
+    }
     if (r == NULL) {
         r = compile_sources_find_mixed(w->validated, p->config, c, why);
     }
