@@ -729,6 +729,9 @@ static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
     }
     w->deletes = json_value_true(json_value_find(body, "delete"));
     floors = floors_of(w);
+    if (!w->deletes && !plane_floors_spare(&floors, &w->change)) {
+        return false;
+    }
     plane_floors_warn(&floors, &warnings);
     if (warnings.count > 0 && !out->overflowed) {
         out->len--;

@@ -245,6 +245,34 @@ void plane_floors_warn(const struct plane_floors *f, struct texts *ret)
     each_item(f, warn_item, ret);
 }
 
+static void spare_item(const struct plane_floors *f,
+                       const struct floors_item *item,
+                       void *change)
+{
+    const struct namespace_rules *rules =
+        apis_namespace(f->before, item->old->name_space);
+
+    if (item->outcome == FLOORS_DELETED && item->former != NULL &&
+        rules != NULL && rules->history && !rules->hides_past) {
+        (void)change_refuse(
+            change,
+            CHANGE_BAD,
+            "this would delete the API %s, and the stored events of its "
+            "namespace %s; check the API's logical ID, --stack and "
+            "--parameter. To delete them, use 'weir apply --delete', or first "
+            "apply the template without the namespace",
+            item->former->api,
+            item->former->name);
+    }
+}
+
+bool plane_floors_spare(const struct plane_floors *f, struct change *c)
+{
+    c->error = CHANGE_OK;
+    each_item(f, spare_item, c);
+    return c->error == CHANGE_OK;
+}
+
 void plane_floors_note(struct registry *registry,
                        const struct config_snapshot *config)
 {

@@ -6,7 +6,7 @@
 #ifndef CONFIG_CONTROL_PLANE_PLANE_FLOORS_H
 #define CONFIG_CONTROL_PLANE_PLANE_FLOORS_H
 
-#include "src/config/catalog/catalog.h"
+#include "src/config/catalog/change.h"
 #include "src/node/config/config_snapshot.h"
 
 struct log;
@@ -27,6 +27,11 @@ void plane_floors_put(const struct plane_floors *f, struct buffer *changes);
 
 /* Add a sentence for each namespace that loses events or becomes undeclared. */
 void plane_floors_warn(const struct plane_floors *f, struct texts *ret);
+
+/* Refuse the change if it deletes a namespace whose readers can get its past
+ * events. A template does that by omitting or replacing the API, which a new
+ * logical ID or a forgotten parameter can cause. Other APIs go as at AWS. */
+bool plane_floors_spare(const struct plane_floors *f, struct change *c);
 
 /* floor_note_latest() for each namespace that keeps values. */
 void plane_floors_note(struct registry *registry,
