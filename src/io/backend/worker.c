@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/input/meant.h"
 #include "base/rc.h"
+#include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_value.h"
 #include "src/io/os/file.h"
@@ -199,6 +200,12 @@ int worker_load(const struct worker *w,
     buffer_init(&text,
                 any_syntax ? WORKER_ANY_CODE_BYTES_MAX : WORKER_CODE_BYTES_MAX);
     rc = file_read_text(path, &text, why);
+    if (rc == 0 && !text_utf8_valid(buffer_view(&text))) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "'%s' is not UTF-8 text; save it as UTF-8",
+                     path);
+    }
     if (rc == 0) {
         use = handler_code_use(name, path, buffer_view(&text), any_syntax);
         rc = worker_try(w, use, ret->kinds, why);
