@@ -8,7 +8,6 @@
 #include "base/input/duration.h"
 #include "base/input/plain_text.h"
 #include "base/larger.h"
-#include "base/text.h"
 #include "base/texts.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
@@ -272,13 +271,6 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
         const struct settings_namespace *n = &s->namespaces[i];
         AUTO_FREE char *name = texts_string(n->rules.window.name_space);
 
-        if (n->code != NULL && !text_utf8_valid(bytes_text(n->code))) {
-            warn(tell,
-                 "code",
-                 "the code of namespace \"%s\" is not UTF-8, so its "
-                 "non-ASCII characters are lost; save it as UTF-8",
-                 name);
-        }
         if (n->hooks[HANDLER_SUBSCRIBE].fail == HANDLER_OPEN) {
             warn(tell,
                  "on_subscribe.fail",
