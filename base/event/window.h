@@ -43,6 +43,14 @@ struct log_window {
     uint64_t age_max_ms; /* INDEX_UNLIMITED: no limit */
 };
 
+/* Values come either from a source or from publishers, and those of the other
+ * kind are dropped. */
+static inline bool window_swaps_source(const struct index_window *a,
+                                       const struct index_window *b)
+{
+    return a->latest && (a->source == 0) != (b->source == 0);
+}
+
 /* The setting by which `next` loses events that `now` retains; NULL: none. */
 static inline const char *window_shortened_by(const struct log_window *now,
                                               const struct log_window *next)
@@ -53,6 +61,7 @@ static inline const char *window_shortened_by(const struct log_window *now,
     return a->events_max == 0                   ? NULL
            : b->events_max == 0                 ? "history"
            : a->latest != b->latest             ? "keep"
+           : window_swaps_source(a, b)          ? "source"
            : next->age_max_ms < now->age_max_ms ? "age_max"
            : b->events_max < a->events_max      ? "events_max"
            : b->bytes_max < a->bytes_max        ? "bytes_max"

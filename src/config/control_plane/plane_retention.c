@@ -167,6 +167,9 @@ static bool is_held(const char *setting, const struct log_window w[2])
     const struct index_window *b = &w[1].channel;
     bool all = a->latest != b->latest || b->events_max == 0;
 
+    if (bytes_starts_with(bytes_text(setting), bytes_text("source."))) {
+        return b->latest && window_swaps_source(a, b);
+    }
     return strcmp(setting, "age_max") == 0
                ? all || w[1].age_max_ms < w[0].age_max_ms
            : strcmp(setting, "events_max") == 0
