@@ -40,7 +40,7 @@ struct sub {
     struct sub_settings settings;
     uint64_t printed;
     bool replays; /* something of the past was asked for */
-    bool partial; /* a stream was abandoned, or had a gap */
+    bool partial; /* the output lacks events, or a stream is not whole */
     bool ending;
     const struct endpoint *denied_by; /* NULL: the key was not refused */
     size_t denied_channel; /* its index; SIZE_MAX: the connection itself */
@@ -63,6 +63,18 @@ static void end(struct sub *s, int status)
     }
 }
 
+/* A signal is the usual end of a command that follows. Any other has left its
+ * output incomplete, which a script must not take for a success. */
+static void interrupt(struct sub *s)
+{
+    bool early = !s->ending && (!s->settings.follow || s->settings.until_end);
+
+    if (early) {
+        say_line("weir", "interrupted before the last event");
+    }
+    end(s, early ? 1 : 0);
+}
+
 static void flush(struct sub *s)
 {
     int rc = sub_output_flush(&s->output);
@@ -71,7 +83,9 @@ static void flush(struct sub *s)
         say_line(
             "weir", "cannot write to standard output: %s", strerror(errno));
         end(s, 1);
-    } else if (rc != 0) { /* the reader went away, or a signal came */
+    } else if (rc == RC_EXPIRED) {
+        interrupt(s);
+    } else if (rc != 0) { /* the reader went away */
         end(s, 0);
     }
 }
@@ -113,6 +127,7 @@ static void event_print(struct sub *s,
         return;
     } else if (sub_output_event(&s->output, channel, msg) != 0) {
         say_line("weir", "ignoring an event that is not JSON");
+        s->partial = true;
         return;
     }
     s->printed++;
@@ -121,7 +136,7 @@ static void event_print(struct sub *s,
         flush(s);
     }
     if (s->printed == s->settings.count) {
-        end(s, 0);
+        end(s, s->partial ? 1 : 0);
     }
 }
 
@@ -273,8 +288,9 @@ static void on_subscription(struct sub *s,
         sub_channels_reached(&s->channels, index, msg->to);
         flush(s); /* whoever reads both finds the events before the gap */
         sub_output_gap(msg, buffer_view(&channel));
-        s->partial |=
-            s->settings.until_end && !bytes_equal_text(msg->reason, "reset");
+        /* An erasure is deliberate, but leaves a hole in a stream. */
+        s->partial |= !bytes_equal_text(
+            msg->reason, s->settings.until_end ? "reset" : "erased");
     }
 }
 
@@ -313,6 +329,7 @@ static void on_message(void *context,
     case SERVER_MSG_ERROR:
     case SERVER_MSG_CONNECTION_ERROR:
         sub_output_error(msg, "server error");
+        s->partial |= msg->type == SERVER_MSG_BROADCAST_ERROR;
         break;
     case SERVER_MSG_NONE:
     case SERVER_MSG_CONNECTION_ACK:
@@ -344,7 +361,7 @@ static void on_signal(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     flush(s);
-    end(s, 0);
+    interrupt(s);
 }
 
 static void on_reader(uv_poll_t *poll, int status, int events)

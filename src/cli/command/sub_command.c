@@ -83,7 +83,9 @@ const struct command sub_command = {
         "same key.\n"
         "If the connection drops, it reconnects and resumes where it stopped. "
         "It reports\n"
-        "events that are no longer available on standard error.\n"
+        "events that are no longer available on standard error. --no-follow, "
+        "--count and\n"
+        "--before then exit with status 1, unless the events were erased.\n"
         "The line of a stream's last event has \"end\":true. --until end "
         "exits with\n"
         "status 1 if a stream had a gap, was abandoned or is empty, unless "
@@ -91,8 +93,9 @@ const struct command sub_command = {
         "exits first.\n"
         "While older events remain, --before prints the next cursor on "
         "standard error.\n"
-        "Exits with status 0 on SIGINT or SIGTERM, or when its output is "
-        "closed.\n\n"
+        "Exits with status 0 when its output is closed, and on SIGINT or "
+        "SIGTERM. If a\n"
+        "signal interrupts --no-follow or --until, the status is 1.\n\n"
         "Examples:\n"
         "  weir sub http://127.0.0.1:8080 /default/room\n"
         "  weir sub --last 10 http://a:8080,http://b:8080 /default/room\n"
@@ -165,6 +168,7 @@ static int print_page(struct endpoint_list *servers,
 {
     CLEANUP(sub_output_done) struct sub_output output;
     CLEANUP(endpoint_page_done) struct endpoint_page page = {0};
+    bool lost = false;
 
     sub_output_init(&output, STDOUT_FILENO, -1);
     output.raw = s->raw;
@@ -178,6 +182,7 @@ static int print_page(struct endpoint_list *servers,
         return 1;
     }
     if (page.gap.type == SERVER_MSG_GAP) {
+        lost = !bytes_equal_text(page.gap.reason, "erased");
         sub_output_gap(&page.gap, bytes_text(query->channel));
     }
     if (page.previous.len > 0) {
@@ -186,7 +191,7 @@ static int print_page(struct endpoint_list *servers,
                  (int)page.previous.len,
                  (const char *)page.previous.data);
     }
-    return 0;
+    return lost ? 1 : 0;
 }
 
 static int read_before(const struct options *o, const struct sub_settings *s)
