@@ -186,7 +186,8 @@ channels:
               minimum: 0
               maximum: 60000
               description: With `keep = latest`, at most one update of each
-                channel in this time.
+                channel in this time. Other namespaces refuse it, even if it is
+                0.
             confirm:
               type: boolean
               description: With false, the subscription confirms no event for a

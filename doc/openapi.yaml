@@ -259,7 +259,7 @@ paths:
         - name: intervalMs
           in: query
           description: With `keep = latest`, send at most one update of each
-            channel in this time.
+            channel in this time. Other namespaces refuse it, even if it is 0.
           schema: {type: integer, minimum: 0, maximum: 60000}
         - name: raw
           in: query

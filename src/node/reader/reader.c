@@ -37,9 +37,10 @@ static enum problem find_problem(struct reader_request *r, struct referral *ret)
     }
     if (o->interval_ms > REPLAY_INTERVAL_MS_MAX) {
         wrong = "intervalMs must be a whole number from 0 to 60000";
-    } else if (o->interval_ms > 0 && !reads_values(r)) {
-        wrong = "intervalMs needs a namespace with keep = latest: "
-                "other readers get every event";
+    } else if (o->has_interval && !reads_values(r)) {
+        /* Also for 0, which the clients' latest() sends for this check. */
+        wrong = "A reader of values, such as latest() or one with intervalMs, "
+                "needs a namespace with keep = latest";
     } else if (o->filter.len > 0 && reads_values(r)) {
         wrong = "A namespace with keep = latest allows no filter: "
                 "the reader would keep values that no longer match";

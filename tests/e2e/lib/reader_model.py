@@ -76,7 +76,7 @@ def is_refused(r):
         r.until and r.channel != ("a",)
         or r.presence and r.channel == ("*",)
         or r.values and (r.filter or backwards)
-        or not r.values and r.intervalMs
+        or not r.values and r.intervalMs is not None
         or backwards and (r.until or r.wait)
         or r.raw and r.batch)
 
