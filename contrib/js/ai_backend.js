@@ -109,7 +109,7 @@ class Producer {
         const {weir, transport} = this.#options;
 
         await weir.publish(`${this.#channels.chat}/${path}`, event,
-            {transport, rejectFailed: true, ...options});
+            {transport, ...options});
         // A publish notices a frozen node sooner than a long poll does.
         if (weir.url !== this.#poll.url) {
             this.#poll.abort.abort();

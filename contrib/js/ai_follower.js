@@ -148,8 +148,8 @@ export class Follower {
         const stop = () => queueMicrotask(() => {
             if (this.followed) {
                 settled.then((answer) => answer && this.#weir.publish(
-                    `${this.#channels.stop}/${answer.id}`, true,
-                    {rejectFailed: true})).catch(this.#onError);
+                    `${this.#channels.stop}/${answer.id}`, true))
+                    .catch(this.#onError);
             }
             finish();
         });

@@ -71,8 +71,8 @@ export interface Options {
     publishesMax?: number;
     /** The maximum total size of pending publishes. Default: 16 MB. */
     publishBytesMax?: number;
-    /** The default for the option of publish(). */
-    rejectFailed?: boolean;
+    /** @deprecated A refused event always fails the publish. */
+    rejectFailed?: true;
     /** With false, WrongCellError is final. By default, subscriptions and
      * history() follow its URLs to another cell, with the same `apiKey`. */
     followCells?: boolean;
@@ -85,11 +85,10 @@ export interface PublishOptions {
     /** One key for each event, or true (the default) to generate them. With
      * false, a publish fails if its response is lost. */
     idempotencyKeys?: boolean | string[];
-    /** With true, a publish fails with "EventsRefused" if the server refuses
-     * any event. With false, the caller checks `failed`. The default is like
-     * false, with a warning on the console if no event was published. */
-    rejectFailed?: boolean;
-    /** Marks the last event as the end of the channel's stream. */
+    /** @deprecated A refused event always fails the publish. */
+    rejectFailed?: true;
+    /** Marks the last event as the end of the channel's stream. The publish
+     * fails with "EndDropped" if a handler drops the mark. */
     end?: boolean;
     /** For state that is soon outdated, such as a pointer's position. The
      * channel's next publish with `replace` takes its place if it has not been
@@ -100,14 +99,12 @@ export interface PublishOptions {
 
 export interface PublishResult {
     successful: {identifier: string; index: number}[];
+    /** Empty, except in the error "EventsRefused". */
     failed: {identifier: string; index: number; code: string;
         message: string}[];
     /** With `replace`: the client gave the publish up, and both lists are
      * empty. If only its response was lost, it is stored nevertheless. */
     dropped?: true;
-    /** With `end`: a handler dropped the last event, so the stream is still
-     * open, or the value was not removed. */
-    end?: false;
 }
 
 /** Without a value, there is no replay. Infinity means all events. */
@@ -430,10 +427,13 @@ export class Weir {
         options?: SubscribeOptions<T, Meta, Explicit<I>> & {batch?: false}):
         Subscription<T, Meta, I>;
     /** The values of a channel or wildcard in a namespace with `keep = latest`,
-     * as a map that stays current. */
+     * as a map that stays current. In any other namespace, `ready` rejects and
+     * `onError` gets the error. */
     latest<T = any>(channel: string, options?: LatestOptions<T>): Latest<T>;
-    /** Publishes one event or an array of up to five. Check `failed`, or set
-     * `rejectFailed`. */
+    /** Publishes one event or an array of up to five. Rejects with
+     * "EventsRefused" if the server refuses any of them; the error's
+     * `successful` lists the others. A value that JSON cannot represent, such
+     * as binary data, a Map or NaN, is a TypeError, and nothing is sent. */
     publish(channel: string, events: unknown, options?: PublishOptions):
         Promise<PublishResult>;
     history<T = any>(channel: string, options?: HistoryOptions):

@@ -171,7 +171,7 @@ export class Peers {
         try {
             // With `end`, readers get the event, but it does not stay a value.
             await this.#weir.publish(this.#subscription.channel, message,
-                {end: true, rejectFailed: true});
+                {end: true});
             this.#failing = false;
         } catch (/** @type {any} */ error) {
             if (!this.#failing && !this.#subscription.closed) {

@@ -362,7 +362,7 @@ export class Session {
      * @param {unknown} value
      */
     async #publish(name, value) {
-        const options = {rejectFailed: true, [USER]: this.#options.author()};
+        const options = {[USER]: this.#options.author()};
 
         if (this.#weir.state === 'closed') {
             throw closedError();

@@ -202,11 +202,11 @@ class AsyncClient:
     async def latest(self, *channels: str, interval_ms: int | None = None,
                      on_isolated: _Listener | None = None
                      ) -> AsyncGenerator[Update, None]:
-        """Follows the values of a namespace with keep = latest. Yields an
-        Update when the snapshot is complete, and then one for each change. The
-        map stays current for as long as you iterate. With `interval_ms`, each
-        channel updates at most once in that time, and its last value always
-        arrives."""
+        """Follows the values of a namespace with keep = latest, and raises
+        Refused for any other. Yields an Update when the snapshot is complete,
+        and then one for each change. The map stays current for as long as you
+        iterate. With `interval_ms`, each channel updates at most once in that
+        time, and its last value always arrives."""
         values, isolation = _Values(), _Isolation(on_isolated)
         while True:
             items = self.subscribe(*channels, all=True, live=True,

@@ -419,7 +419,7 @@ class _Calls:
         idempotency key for each event, to deduplicate across restarts.
         `end` marks the last event as the end of the channel's stream; without
         events, it publishes None to carry the mark. If a handler drops the
-        mark, the client logs a warning.
+        mark, the call raises Refused with the kind "EndDropped".
 
         `replace` is for events that the next one makes obsolete. A channel has
         one such publish running, and only the newest waits for it. One that is
@@ -533,11 +533,12 @@ def _parse(body: bytes) -> Any:
 
 
 def _identifiers(channel: str, response: Any) -> list[str]:
-    if response.get("end") is False:
-        _log.warning("the stream %a is still open: the onPublish handler "
-                     "dropped the event that would end it", channel)
     if failed := response["failed"]:
         raise Refused(200, failed[0]["code"], failed[0].get("message"), failed)
+    if response.get("end") is False:
+        raise Refused(200, "EndDropped", f"the stream {channel!a} is still "
+                      "open: the onPublish handler dropped the event that "
+                      "would end it")
     return [item["identifier"] for item in response["successful"]]
 
 
@@ -1149,6 +1150,9 @@ class _Subscription(_Tries):
         self._wants_live = self._live
         self._filter = _Filter(begin.pop("filter", None))
         self._interval_ms = _interval(begin.pop("interval_ms", None))
+        # For latest(): a node refuses even 0 without keep = latest.
+        if isinstance(on_isolated, _Isolation):
+            self._interval_ms = self._interval_ms or 0
         self._presence = begin.pop("presence", None)
         if isinstance(self._presence, Mapping):
             _check_names("presence", self._presence, ("id", "info"))
@@ -1522,11 +1526,11 @@ class Client:
     def latest(self, *channels: str, interval_ms: Optional[int] = None,
                on_isolated: Optional[_Listener] = None
                ) -> Generator[Update, None, None]:
-        """Follows the values of a namespace with keep = latest. Yields an
-        Update when the snapshot is complete, and then one for each change. The
-        map stays current for as long as you iterate. With `interval_ms`, each
-        channel updates at most once in that time, and its last value always
-        arrives."""
+        """Follows the values of a namespace with keep = latest, and raises
+        Refused for any other. Yields an Update when the snapshot is complete,
+        and then one for each change. The map stays current for as long as you
+        iterate. With `interval_ms`, each channel updates at most once in that
+        time, and its last value always arrives."""
         values, isolation = _Values(), _Isolation(on_isolated)
         while True:
             items = self.subscribe(*channels, all=True, live=True,

@@ -68,12 +68,16 @@ async function publish() {
     }
     try {
         answer(transport, channel, await connection.client.publish(channel,
-            texts, {transport, raw: true, rejectFailed: false}));
-        remember(channel);
+            texts, {transport, raw: true}));
     } catch (error) {
-        tellProblem($('publish-problem'),
-            explain(error, 'publish to', channel));
+        if (error.errorType !== 'EventsRefused') {
+            tellProblem($('publish-problem'),
+                explain(error, 'publish to', channel));
+            return;
+        }
+        answer(transport, channel, error);
     }
+    remember(channel);
 }
 
 form.addEventListener('submit', (event) => {

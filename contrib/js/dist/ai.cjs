@@ -504,8 +504,8 @@ class Follower {
         const stop = () => queueMicrotask(() => {
             if (this.followed) {
                 settled.then((answer) => answer && this.#weir.publish(
-                    `${this.#channels.stop}/${answer.id}`, true,
-                    {rejectFailed: true})).catch(this.#onError);
+                    `${this.#channels.stop}/${answer.id}`, true))
+                    .catch(this.#onError);
             }
             finish();
         });
@@ -968,7 +968,7 @@ class Producer {
         const {weir, transport} = this.#options;
 
         await weir.publish(`${this.#channels.chat}/${path}`, event,
-            {transport, rejectFailed: true, ...options});
+            {transport, ...options});
         // A publish notices a frozen node sooner than a long poll does.
         if (weir.url !== this.#poll.url) {
             this.#poll.abort.abort();

@@ -78,7 +78,8 @@ const ErrorWithMembers = Error;
 
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
-// TooManyPublishes, EventsRefused, UserChanged, InfoTooLarge, Gap, Closed.
+// TooManyPublishes, EventsRefused, EndDropped, UserChanged, InfoTooLarge, Gap,
+// Closed.
 class WeirError extends ErrorWithMembers {
     constructor(errorType, message, members = {}) {
         super(message || errorType);
@@ -1175,6 +1176,12 @@ class LatestFlow extends Flow {
         };
     }
 
+    // A node refuses any intervalMs, also 0, without keep = latest. An ordinary
+    // namespace would look the same, until the quiet channels' events expire.
+    wish() {
+        return {...super.wish(), intervalMs: this.intervalMs};
+    }
+
     accepted() {} // `ready` waits for the snapshot
 
     event({channel = this.channel, event, cursor, end}) {
@@ -1780,27 +1787,107 @@ class Lane {
     }
 }
 
+// Encodes an event, and refuses one that JSON.stringify() would silently turn
+// into something else, such as a Map into {} or NaN into null.
+
+// Their content is not in their members, even if they have some.
+const OPAQUE = /^(Map|Set|Error|Blob|File)$/;
+const BOXED = /^(String|Number|Boolean)$/;
+const BINARY = /Array|Buffer|DataView|Blob|File/;
+
+function lostType(value) {
+    // Unlike instanceof, the tag also works for the objects of another frame.
+    const type = Object.getPrototypeOf(value) === Object.prototype ? 'Object'
+        : Object.prototype.toString.call(value).slice(8, -1);
+
+    if (typeof value.toJSON === 'function') {
+        // That is its JSON form, but a Buffer's is no use to a reader.
+        return value.constructor?.isBuffer?.(value) ? 'Buffer'
+            : type === 'Date' && Number.isNaN(+value) ? 'Invalid Date'
+                : undefined;
+    }
+    if (typeof value.then === 'function') {
+        return 'Promise';
+    }
+    return type !== 'Object' && !BOXED.test(type) &&
+        (ArrayBuffer.isView(value) || OPAQUE.test(type) ||
+            Object.keys(value).length === 0) ? type : undefined;
+}
+
+function findLoss(value) {
+    const type = typeof value;
+
+    if (type !== 'object' || value === null) {
+        const becomesNull = value === undefined ||
+            type === 'number' && !Number.isFinite(value);
+
+        return type === 'function' || type === 'symbol' ? ` is a ${type}`
+            : becomesNull ? ` is ${value}` : undefined;
+    }
+    const list = Array.isArray(value);
+    const lost = !list && lostType(value);
+
+    if (lost) {
+        return ` is of type ${lost}` + (lost === 'Promise' ? ' (await it)'
+            : BINARY.test(lost) ? ' (encode it as text, such as base64)' : '');
+    }
+    if (typeof value.toJSON === 'function') {
+        return undefined;
+    }
+    const names = list ? null : Object.keys(value);
+
+    for (let n = 0; n < (names ?? value).length; n++) {
+        const member = names ? value[names[n]] : value[n];
+        // A reader does not miss an object's unset members and methods.
+        const loss = (list ||
+            member !== undefined && typeof member !== 'function') &&
+            findLoss(member);
+
+        if (loss) {
+            return `.${names?.[n] ?? n}${loss}`;
+        }
+    }
+    return undefined;
+}
+
+function encodeEvent(event, raw) {
+    // This comes first because it throws for a cycle. A replacer function
+    // could do the check too, but would make it several times slower.
+    const text = raw ? event : JSON.stringify(event);
+    const loss = findLoss(event);
+
+    if (loss) {
+        throw new TypeError(`weir: event${loss}, which JSON cannot represent`);
+    }
+    if (typeof text !== 'string') {
+        throw new TypeError('weir: an event is not JSON');
+    }
+    return text;
+}
+
 // What a publish needs on either transport: encoding, limits and its result.
 
 const PUBLISHES_WAITING_MAX = 100000;
 const HTTP_PUBLISHES_MAX = 1000; // each takes a socket
 
-function checkFailed(result, channel, rejectFailed) {
+function checkRejectFailed(options) {
+    if (!(options?.rejectFailed ?? true)) {
+        throw new TypeError('weir: rejectFailed cannot be false; remove it, ' +
+            'and catch EventsRefused, which has `failed` and `successful`');
+    }
+}
+
+function checkResult(result, channel) {
     const {successful, failed} = result;
 
-    if (result.end === false) {
-        console.warn(`weir: the stream ${quote(channel)} is still open: the ` +
-            'onPublish handler dropped the event that would end it');
-    }
-    if (failed?.length > 0 && rejectFailed) {
+    if (failed?.length > 0) {
         throw new WeirError('EventsRefused',
             failed[0].message || String(failed[0].code), {successful, failed});
     }
-    // A handler's message may quote the event, so the warning omits it.
-    if (failed?.length > 0 && !successful?.length && rejectFailed !== false) {
-        console.warn(`weir: no event was published to ${quote(channel)} ` +
-            `(${failed[0].code}). Set rejectFailed to true for an error, or ` +
-            'to false if you check `failed`.');
+    if (result.end === false) {
+        throw new WeirError('EndDropped', `the stream ${quote(channel)} is ` +
+            'still open: the onPublish handler dropped the event that would ' +
+            'end it', {successful, failed});
     }
     return result;
 }
@@ -1811,26 +1898,25 @@ function dropped() {
 
 class Publisher {
     #options;
-    #reporter;
     #http;
     #publishSocket;
     #waitingBytes = 0;
     waiting = 0; // publishes that have not settled
 
-    constructor({options, reporter}, http, publishSocket) {
+    constructor({options}, http, publishSocket) {
         this.#options = options;
-        this.#reporter = reporter;
         this.#http = http;
         this.#publishSocket = publishSocket;
     }
 
     async publish(channel, events, options) {
         checkOptions('publish()', options, OPTIONS.publish);
-        const {transport, raw, end, replace, rejectFailed} = options ?? {};
+        checkRejectFailed(options);
+        const {transport, raw, end, replace} = options ?? {};
         const idempotencyKeys = options?.idempotencyKeys ?? true;
         const http = transport === 'http';
         const texts = (Array.isArray(events) ? events : [events])
-            .map((event) => this.#encode(event, raw));
+            .map((event) => encodeEvent(event, raw));
 
         if (replace && (http || end)) {
             throw new TypeError('weir: replace cannot be combined with end ' +
@@ -1854,27 +1940,12 @@ class Publisher {
         this.waiting++;
         this.#waitingBytes += bytes;
         try {
-            return checkFailed(await (http ? this.#http.publish(body)
-                : this.#publishSocket(body, Boolean(replace))),
-            channel, rejectFailed ?? this.#options.rejectFailed);
+            return checkResult(await (http ? this.#http.publish(body)
+                : this.#publishSocket(body, Boolean(replace))), channel);
         } finally {
             this.waiting--;
             this.#waitingBytes -= bytes;
         }
-    }
-
-    #encode(event, raw) {
-        const text = raw ? event : JSON.stringify(event);
-
-        if (typeof text !== 'string') {
-            throw new TypeError('weir: an event is not JSON');
-        }
-        if (event instanceof ArrayBuffer ||
-            ArrayBuffer.isView(event) && !('toJSON' in event)) {
-            this.#reporter.warn('binary', 'an event of binary data is stored ' +
-                'as a JSON object. Encode it as text, such as base64.');
-        }
-        return text;
     }
 
     #exceeded(bytes, http) {
@@ -2856,6 +2927,7 @@ class Weir {
 
     constructor(options) {
         checkOptions('new Weir()', options, OPTIONS.client);
+        checkRejectFailed(options);
         const urls = options?.urls || options?.url || [];
 
         this.#urls = [urls].flat().map(baseUrl);

@@ -203,7 +203,7 @@ class Peers {
         try {
             // With `end`, readers get the event, but it does not stay a value.
             await this.#weir.publish(this.#subscription.channel, message,
-                {end: true, rejectFailed: true});
+                {end: true});
             this.#failing = false;
         } catch (/** @type {any} */ error) {
             if (!this.#failing && !this.#subscription.closed) {
@@ -1182,7 +1182,7 @@ class Session {
     }
 
     async #publish(name, value) {
-        const options = {rejectFailed: true, [USER]: this.#options.author()};
+        const options = {[USER]: this.#options.author()};
 
         if (this.#weir.state === 'closed') {
             throw closedError();

@@ -18,7 +18,7 @@ import {Flow, LatestFlow} from './flow.js';
 import {Http} from './http.js';
 import {OPTIONS} from './option_names.js';
 import {PublishQueue} from './publish_queue.js';
-import {Publisher, dropped} from './publisher.js';
+import {Publisher, checkRejectFailed, dropped} from './publisher.js';
 import {RENEW_TIMEOUT_MS, Renewal} from './renewal.js';
 import {Reporter, WARN_MS, notify} from './reporter.js';
 import {HOPS_MAX, Route, Search} from './routing.js';
@@ -106,6 +106,7 @@ export class Weir {
     /** @param {api.Options} options */
     constructor(options) {
         checkOptions('new Weir()', options, OPTIONS.client);
+        checkRejectFailed(options);
         const urls = options?.urls || options?.url || [];
 
         this.#urls = [urls].flat().map(baseUrl);

@@ -28,7 +28,8 @@ const ErrorWithMembers = Error;
 
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
-// TooManyPublishes, EventsRefused, UserChanged, InfoTooLarge, Gap, Closed.
+// TooManyPublishes, EventsRefused, EndDropped, UserChanged, InfoTooLarge, Gap,
+// Closed.
 export class WeirError extends ErrorWithMembers {
     /**
      * @param {string} errorType

@@ -408,6 +408,12 @@ export class LatestFlow extends Flow {
         };
     }
 
+    // A node refuses any intervalMs, also 0, without keep = latest. An ordinary
+    // namespace would look the same, until the quiet channels' events expire.
+    wish() {
+        return {...super.wish(), intervalMs: this.intervalMs};
+    }
+
     accepted() {} // `ready` waits for the snapshot
 
     /** @param {Message} message */

@@ -214,7 +214,7 @@ export class PublishQueue {
     /**
      * @param {Publish} publish
      * @param {WeirError | null} error
-     * @param {api.PublishResult} result
+     * @param {api.PublishResult & {end?: false}} result
      */
     #settle(publish, error, result = dropped()) {
         const {lane} = publish;

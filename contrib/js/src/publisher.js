@@ -7,6 +7,7 @@ import {checkOptions} from '../options.js';
 import {USER} from './credentials.js';
 import {uuid} from './encoding.js';
 import {WeirError, quote} from './errors.js';
+import {encodeEvent} from './event_json.js';
 import {OPTIONS} from './option_names.js';
 
 const PUBLISHES_WAITING_MAX = 100000;
@@ -18,27 +19,32 @@ const HTTP_PUBLISHES_MAX = 1000; // each takes a socket
  */
 
 /**
- * A server can refuse events, or drop an end mark, in a successful response.
- * @param {api.PublishResult} result
- * @param {string} channel
- * @param {boolean} [rejectFailed]
+ * Programs may still pass true, but one that relies on false must not run.
+ * @param {{rejectFailed?: unknown}} [options]
  */
-function checkFailed(result, channel, rejectFailed) {
+export function checkRejectFailed(options) {
+    if (!(options?.rejectFailed ?? true)) {
+        throw new TypeError('weir: rejectFailed cannot be false; remove it, ' +
+            'and catch EventsRefused, which has `failed` and `successful`');
+    }
+}
+
+/**
+ * A server can refuse events, or drop an end mark, in a successful response.
+ * @param {api.PublishResult & {end?: boolean}} result
+ * @param {string} channel
+ */
+function checkResult(result, channel) {
     const {successful, failed} = result;
 
-    if (result.end === false) {
-        console.warn(`weir: the stream ${quote(channel)} is still open: the ` +
-            'onPublish handler dropped the event that would end it');
-    }
-    if (failed?.length > 0 && rejectFailed) {
+    if (failed?.length > 0) {
         throw new WeirError('EventsRefused',
             failed[0].message || String(failed[0].code), {successful, failed});
     }
-    // A handler's message may quote the event, so the warning omits it.
-    if (failed?.length > 0 && !successful?.length && rejectFailed !== false) {
-        console.warn(`weir: no event was published to ${quote(channel)} ` +
-            `(${failed[0].code}). Set rejectFailed to true for an error, or ` +
-            'to false if you check `failed`.');
+    if (result.end === false) {
+        throw new WeirError('EndDropped', `the stream ${quote(channel)} is ` +
+            'still open: the onPublish handler dropped the event that would ' +
+            'end it', {successful, failed});
     }
     return result;
 }
@@ -50,7 +56,6 @@ export function dropped() {
 
 export class Publisher {
     #options;
-    #reporter;
     #http;
     #publishSocket;
     #waitingBytes = 0;
@@ -62,9 +67,8 @@ export class Publisher {
      * @param {(body: PublishBody, replace: boolean) =>
      *     api.PublishResult | Promise<api.PublishResult>} publishSocket
      */
-    constructor({options, reporter}, http, publishSocket) {
+    constructor({options}, http, publishSocket) {
         this.#options = options;
-        this.#reporter = reporter;
         this.#http = http;
         this.#publishSocket = publishSocket;
     }
@@ -76,11 +80,12 @@ export class Publisher {
      */
     async publish(channel, events, options) {
         checkOptions('publish()', options, OPTIONS.publish);
-        const {transport, raw, end, replace, rejectFailed} = options ?? {};
+        checkRejectFailed(options);
+        const {transport, raw, end, replace} = options ?? {};
         const idempotencyKeys = options?.idempotencyKeys ?? true;
         const http = transport === 'http';
         const texts = (Array.isArray(events) ? events : [events])
-            .map((event) => this.#encode(event, raw));
+            .map((event) => encodeEvent(event, raw));
 
         if (replace && (http || end)) {
             throw new TypeError('weir: replace cannot be combined with end ' +
@@ -105,31 +110,12 @@ export class Publisher {
         this.waiting++;
         this.#waitingBytes += bytes;
         try {
-            return checkFailed(await (http ? this.#http.publish(body)
-                : this.#publishSocket(body, Boolean(replace))),
-            channel, rejectFailed ?? this.#options.rejectFailed);
+            return checkResult(await (http ? this.#http.publish(body)
+                : this.#publishSocket(body, Boolean(replace))), channel);
         } finally {
             this.waiting--;
             this.#waitingBytes -= bytes;
         }
-    }
-
-    /**
-     * @param {unknown} event
-     * @param {boolean} [raw]
-     */
-    #encode(event, raw) {
-        const text = raw ? event : JSON.stringify(event);
-
-        if (typeof text !== 'string') {
-            throw new TypeError('weir: an event is not JSON');
-        }
-        if (event instanceof ArrayBuffer ||
-            ArrayBuffer.isView(event) && !('toJSON' in event)) {
-            this.#reporter.warn('binary', 'an event of binary data is stored ' +
-                'as a JSON object. Encode it as text, such as base64.');
-        }
-        return text;
     }
 
     /**

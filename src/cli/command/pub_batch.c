@@ -260,9 +260,10 @@ int pub_batch_judge(struct pub_batch batch,
                       why);
     }
     if (answer->still_open) {
-        say_line("weir",
-                 "warning: the stream is still open, because the onPublish "
-                 "handler dropped the event that would end it");
+        return why_set(why,
+                       RC_NOT_FOUND,
+                       "the stream is still open, because the onPublish "
+                       "handler dropped the event that would end it");
     }
     return 0;
 }

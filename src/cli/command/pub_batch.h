@@ -75,7 +75,8 @@ uint64_t pub_batch_first(const struct pub_batches *b);
 /* Judge an answer. 0: every event was taken. Else a sentence that names the
  * events and gives the server's reason: RC_DENIED, the whole request was
  * refused; RC_TOO_LARGE, some of its events were. RC_MALFORMED: the answer does
- * not say what became of each event. It prints a warning for a dropped end. */
+ * not say what became of each event. RC_NOT_FOUND: a handler dropped the end of
+ * the stream. */
 int pub_batch_judge(struct pub_batch batch,
                     const struct server_msg *answer,
                     struct why *why);

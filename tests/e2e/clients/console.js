@@ -71,6 +71,9 @@ async function publishes(browser, node) {
         .allTextContents(), ['/default/a', '/default/b/c', '/default/b/c']);
     await publish(page, '/default/a', '{nothing}');
     await page.getByText(/^Not JSON/).waitFor();
+    await publish(page, '/default/a', `[1, "${'x'.repeat(250000)}"]`);
+    await answer.getByText('1 of 2 published').waitFor();
+    await answer.getByText(/EventTooLargeException/).waitFor();
     return page;
 }
 

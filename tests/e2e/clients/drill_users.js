@@ -57,7 +57,7 @@ function watchedSocket(user) {
 // weir.js connects to the nodes themselves, and prefers the first.
 function connect(Weir, apiKey, Socket = WebSocket) {
     return new Weir({urls: nodes, urlOrder: 'listed', apiKey, WebSocket: Socket,
-        rejectFailed: true, onIsolated() {}, onRetry() {}});
+        onIsolated() {}, onRetry() {}});
 }
 
 async function readWithWeir(user, client, channel) {

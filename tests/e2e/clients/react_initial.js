@@ -441,6 +441,13 @@ const maps = {
             await map.shows(1, 2, 3);
         }
     },
+    async 'values of an ordinary namespace are an error'(_, weir) {
+        const map = await mount(useLatest, {weir, channel: '/chat/*'});
+
+        await tap.until(() => map.value.error, 'the error');
+        assert.match(map.value.error.message, /keep = latest/);
+        same([map.value.loading, map.value.live], [false, false]);
+    },
     async 'values follow an erasure, an interval and a navigation'(
         prefix, weir) {
         await server.publish(`${prefix}/a/1`, 1);
@@ -499,7 +506,7 @@ async function main() {
     ({useLatest, useSubscription} = await import(`${library}/react.js`));
     await node.start();
     server = new Weir(
-        {url: node.url, apiKey: node.key, WebSocket, rejectFailed: true});
+        {url: node.url, apiKey: node.key, WebSocket});
     for (const [space, cases] of Object.entries({chat: feeds, v: maps})) {
         for (const [name, body] of Object.entries(cases)) {
             await tap.run(name, () => body(`/${space}/c${++count}`, browser()));

@@ -210,56 +210,43 @@ async function generatedFiles() {
 
 async function refusedEvents(node) {
     const large = 'x'.repeat(250000);
-    const {warn} = console;
-    const warnings = [];
+    const indexes = (list) => list.map(({index}) => index);
 
-    console.warn = (text) => warnings.push(text);
-    await using(node, {}, async (weir) => {
-        for (const [events, options, count] of [[[1, large], {}, 0],
-            [[large], {rejectFailed: false}, 0], [[large], {}, 1],
-            [[large], {transport: 'http'}, 2]]) {
-            const {failed} = await weir.publish(CHANNEL, events, options);
+    for (const given of [{}, {rejectFailed: true}]) {
+        await using(node, given, async (weir) => {
+            for (const options of [given, {transport: 'http'},
+                {replace: true}]) {
+                const {errorType, successful, failed} = await weir.publish(
+                    CHANNEL, [1, large], options).catch((error) => error);
 
-            assert.strictEqual(failed.length, 1);
-            assert.strictEqual(warnings.length, count);
-        }
-    }).finally(() => {
-        console.warn = warn;
-    });
-    assert.match(warnings[0], /js\/room" \(EventTooLargeException\)/);
-    await using(node, {rejectFailed: true}, async (weir) => {
-        const {errorType, successful, failed} =
-            await weir.publish(CHANNEL, [1, large]).catch((error) => error);
-
-        assert.strictEqual(errorType, 'EventsRefused');
-        assert.deepStrictEqual([successful[0].index, failed[0].index], [0, 1]);
-        await weir.publish(CHANNEL, 1);
-        await weir.publish(CHANNEL, large, {rejectFailed: false});
-    });
+                assert.strictEqual(errorType, 'EventsRefused');
+                assert.deepStrictEqual([successful, failed].map(indexes),
+                    [[0], [1]]);
+            }
+            await assert.rejects(
+                weir.publish(CHANNEL, 1, {rejectFailed: false}),
+                {name: 'TypeError', message: /catch EventsRefused/});
+        });
+    }
+    assert.throws(() => make(node, {rejectFailed: false}),
+        /catch EventsRefused/);
 }
 
 async function droppedEnd() {
     const node = new Node('');
-    const {warn} = console;
-    const warnings = [];
 
     fs.writeFileSync(`${node.dir}/filter.js`, `export function onPublish(ctx) {
         return ctx.events.filter((event) => event.payload); }`);
     node.config = `namespace "default" { code = "${node.dir}/filter.js" }`;
     await node.start();
-    console.warn = (text) => warnings.push(text);
     await using(node, {}, async (weir) => {
         for (const transport of ['ws', 'http']) {
-            for (const [event, end, wanted] of [[null, false], [1, true],
-                [null, true, false]]) {
-                assert.strictEqual((await weir.publish(CHANNEL, event,
-                    {transport, end})).end, wanted);
-            }
-            assert.match(warnings.pop(), /js\/room" is still open/);
-            assert.deepStrictEqual(warnings, []);
+            await weir.publish(CHANNEL, null, {transport});
+            await weir.publish(CHANNEL, 1, {transport, end: true});
+            await assert.rejects(
+                weir.publish(CHANNEL, null, {transport, end: true}),
+                {errorType: 'EndDropped', message: /js\/room" is still open/});
         }
-    }).finally(() => {
-        console.warn = warn;
     });
 }
 
@@ -880,14 +867,15 @@ async function main() {
         namespace "members" { presence = true }
         namespace "unretained" { presence = true; history = false }
         namespace "short" { events_max = 2 }
+        namespace "values" { keep = latest }
         namespace "hasty" { abandon_after = 1s }`).start();
     const bodies = {
         'errors are told': errors,
         'an error names its channel and the rule': namesChannel,
         'an error names the limit of a token': namesTokenLimit,
         'an error names the limit of subscriptions': namesSubscriptionLimit,
-        'refused events are listed, warned of, or an error': refusedEvents,
-        'an end that a handler drops causes a warning': droppedEnd,
+        'a refused event is an error that lists the stored ones': refusedEvents,
+        'an end that a handler drops is an error': droppedEnd,
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
         ...clock,

@@ -160,19 +160,12 @@ module.exports = ({using, WebSocket}) => {
                 [[{kept: 2, big: 3}, 'big,gone,kept'], 'live']);
         }),
 
-        'a map starts again after a change of keep or lost data, not damage':
+        'a map starts again after lost data, but not after damage':
         at(LASTING, async ({node, link, weir, put}) => {
             const data = path.join(node.dir, 'data');
             const got = trace(weir, '/v/again/*');
 
             await got.expect([{}, ''], 'live');
-            for (const keep of ['all', 'latest']) {
-                node.config = settings(keep);
-                node.writeConfig();
-                node.process.kill('SIGHUP');
-                await got.expect([{}, ''], 'live');
-                assert.deepStrictEqual(link.sent.at(-1).replay, {all: true});
-            }
             await put('/v/again', {a: 1});
             await got.expect([{a: 1}, 'a']);
             await link.offline(async () => {
@@ -194,6 +187,25 @@ module.exports = ({using, WebSocket}) => {
             await tap.until(() => got.calls.includes('live'), 'the replay');
             assert.deepStrictEqual(plain(got.map.values), {b: 2, d: 4});
             assert.ok(got.calls.includes('corrupt'), JSON.stringify(got.calls));
+        }),
+
+        'a map fails without keep = latest, also after a change of keep':
+        at(`${LASTING}\nnamespace "plain" {}`, async ({node, weir}) => {
+            const initial = await weir.history('/plain/*');
+            const got = trace(weir, '/v/*');
+
+            for (const options of [{}, {intervalMs: 0}, {initial}]) {
+                await assert.rejects(
+                    weir.latest('/plain/*', {...options, onError() {}}).ready,
+                    /needs a namespace with keep = latest/);
+            }
+            await weir.subscribe('/plain/*', {intervalMs: 0}).ready;
+            await got.expect([{}, ''], 'live');
+            node.config = `${settings('all')}\nnamespace "plain" {}`;
+            node.writeConfig();
+            node.process.kill('SIGHUP');
+            await got.expect('BadRequestException');
+            assert.ok(got.map.closed);
         }),
     };
 };

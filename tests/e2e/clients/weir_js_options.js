@@ -3,6 +3,7 @@
 'use strict';
 
 const assert = require('assert');
+const vm = require('vm');
 const tap = require('./tap');
 
 const same = assert.deepStrictEqual;
@@ -60,19 +61,53 @@ const options = ({using, listen, arrived}) => ({
             });
         }
     },
-    async 'binary data is published as JSON, with one warning'(node) {
-        const {warn} = console;
-        const warnings = [];
+    async 'a value that JSON would change is refused at any depth'(node) {
+        const channel = '/default/changed';
+        const bytes = Uint8Array.of(1);
 
-        console.warn = (text) => warnings.push(text);
         await using(node, {}, async (weir) => {
-            await weir.publish('/default/binary', Uint8Array.of(1));
-            await weir.publish('/default/binary', [Uint8Array.of(2)]);
-            const {events} = await weir.history('/default/binary', {all: true});
+            const refuses = (events, message) => assert.rejects(
+                weir.publish(channel, events), {name: 'TypeError', message});
 
-            same(events.map(({event}) => event), [{0: 1}, {0: 2}]);
-        }).finally(() => console.warn = warn);
-        same(warnings.map((text) => text.includes('base64')), [true]);
+            for (const value of [bytes, bytes.buffer, Buffer.from('a'),
+                new DataView(bytes.buffer), new Blob(['a']), new Map([[1, 2]]),
+                new Set([1]), Promise.resolve(1), {then() {}}, /a/, NaN,
+                Object.assign(new Error('a'), {code: 1}), -Infinity, Symbol(),
+                new Date(NaN), new URLSearchParams('a=1'), [1].values(),
+                vm.runInNewContext('new Map([[1, 2]])')]) {
+                await refuses([1, value], /^weir: event is /);
+                await refuses({a: [0, {b: value}]}, /event\.a\.1\.b is /);
+            }
+            for (const value of [undefined, () => 1]) {
+                await refuses(value, /event is /);
+                await refuses({a: [value]}, /event\.a\.0 is /);
+            }
+            await refuses({a: Array(1)}, /event\.a\.0 is undefined/);
+            await refuses(bytes, /Uint8Array.*base64/);
+            await refuses(Promise.resolve(1), /await/);
+            same((await weir.history(channel)).events, []);
+        });
+    },
+    async 'a value with a faithful JSON form is published'(node) {
+        const channel = '/default/faithful';
+
+        class Point {
+            x = 1;
+
+            get [Symbol.toStringTag]() {
+                return 'Point';
+            }
+        }
+        await using(node, {}, async (weir) => {
+            await weir.publish(channel, {unset: undefined, method() {},
+                then: 'later', list: [new Date(0), new URL('http://a/'),
+                    new Point(), new (class {})(), Object.create(null),
+                    Object(''), new Proxy({a: [null]}, {}),
+                    Object.assign(new Set([1]), {toJSON: () => [1]})]});
+            same((await weir.history(channel)).events[0].event,
+                {then: 'later', list: ['1970-01-01T00:00:00.000Z', 'http://a/',
+                    {x: 1}, {}, {}, '', {a: [null]}, [1]]});
+        });
     },
 });
 
@@ -125,7 +160,8 @@ module.exports = (tools) => ({
             const weir = ref(plain).value;
 
             await weir.publish('/members/vue', reactive({n: 1}));
-            const {sub, latest} = reactive({latest: weir.latest('/members/vue'),
+            await weir.publish('/values/vue', reactive({n: 1}));
+            const {sub, latest} = reactive({latest: weir.latest('/values/vue'),
                 sub: weir.subscribe('/members/vue', {replay: {all: true}})});
 
             sub.setInfo(reactive({typing: true}));
@@ -134,7 +170,7 @@ module.exports = (tools) => ({
                 break;
             }
             await latest.ready;
-            same(latest.values.get('/members/vue').n, 1);
+            same(latest.values.get('/values/vue').n, 1);
             latest.unsubscribe();
             same([weir.state, sub.closed, latest.closed], ['open', true, true]);
         });
