@@ -508,6 +508,19 @@
       INFO,                                                                    \
       "log.accepts",                                                           \
       "The log accepts events again after log.refuses.")                       \
+    X(LOG_CLOCK_STEP,                                                          \
+      WARN,                                                                    \
+      "log.clock_step",                                                        \
+      "The system clock was set by this many seconds, or the virtual machine " \
+      "was paused. A forward step expires no event for a day. If the clock "   \
+      "is "                                                                    \
+      "wrong, correct it within that time.")                                   \
+    X(LOG_DOWNTIME,                                                            \
+      WARN,                                                                    \
+      "log.downtime",                                                          \
+      "By its clock, the node was down for so long that events have expired. " \
+      "It hides them, and deletes them after an hour. If the clock is wrong, " \
+      "correct it within that time, and the events return.")                   \
     X(LOG_CORRUPT,                                                             \
       WARN,                                                                    \
       "log.corrupt",                                                           \

@@ -242,6 +242,15 @@
       "Erased or expired events that lost their content")                      \
     X(log_wipes, "counter", "Passes that overwrote deleted content on disk")   \
     X(log_forks, "gauge", "Gaps in the log that forks have caused")            \
+    X(log_clock_step_ms,                                                       \
+      "gauge",                                                                 \
+      "Forward steps of the clock that have not aged events yet")              \
+    X(log_clock_downtime_ms,                                                   \
+      "gauge",                                                                 \
+      "Downtime whose expired events are hidden, but not deleted yet")         \
+    X(log_clock_grace_ms,                                                      \
+      "gauge",                                                                 \
+      "Time left to correct a wrong clock; 0 if no event is at risk")          \
     X(log_corrupt_records, "gauge", "Log records with a bad checksum")         \
     X(records_repaired, "counter", "Corrupt log records that were repaired")   \
     X(repairs_wanted,                                                          \
