@@ -33,6 +33,7 @@ struct index_change {
     struct bytes name_space;
     struct index_window window;
     uint64_t expired_before; /* lower places are too old */
+    bool revives; /* values have expired by a wrong clock: elect them again */
 };
 
 /* Apply the changes together. Events on disk are from then on in the new window

@@ -125,6 +125,7 @@ void index_ended_tick(struct index *i, struct index_ended_time time)
         s->opened_ms = now_ms;
     }
     s->lag_ms = smaller(keep_ms / 2, ENDED_LAG_MS);
+    keep_ms = time.doubted ? now_ms : keep_ms;
     e->held_after_ms =
         now_ms - smaller(now_ms, time.crowded ? KEEP_MS_MIN : keep_ms);
     while ((time.complete || time.crowded) && e->settled_count < e->count) {

@@ -38,6 +38,7 @@ struct index_ended_time {
     uint64_t wall_ms;
     uint64_t keep_ms; /* ENDED_KEEP_MS at most */
     bool crowded;     /* keep them only for the readers that are live */
+    bool doubted;     /* keep all unless crowded: the clock may be wrong */
     bool complete;    /* see hub_values_complete() */
 };
 

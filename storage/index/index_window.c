@@ -45,6 +45,9 @@ void index_window_set(struct index *i,
     for (size_t n = 0; n < count; n++) {
         struct index_space *s = index_channel_space(i, changes[n].name_space);
 
+        if (changes[n].revives && s->values != NULL) {
+            index_winner_clear(s); /* its expired winners were released */
+        }
         index_winner_configure(s, &changes[n].window);
         s->window = changes[n].window;
         if (s->window.latest) {
@@ -100,6 +103,18 @@ void index_window_floors(struct index *i,
 const struct index_floor *index_window_floor(const struct index *i, size_t n)
 {
     return &i->floors[n];
+}
+
+uint64_t index_window_aged_before(struct index *i, struct bytes name_space)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = index_channel_space(i, name_space);
+    uint64_t place = s->expired_before;
+
+    for (size_t n = 0; n < s->floor_count; n++) {
+        place = larger(place, s->floors[n].expired_before);
+    }
+    return place;
 }
 
 uint64_t index_window_first_engine(struct index *i, struct bytes name_space)

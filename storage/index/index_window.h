@@ -28,6 +28,9 @@ void index_window_floors(struct index *i,
 /* The floor that was at position `n` in the last such list. */
 const struct index_floor *index_window_floor(const struct index *i, size_t n);
 
+/* Lower places of the namespace are too old for its window or for a floor. */
+uint64_t index_window_aged_before(struct index *i, struct bytes name_space);
+
 /* No engine's record of the namespace has a lower place. Any thread. */
 uint64_t index_window_first_engine(struct index *i, struct bytes name_space);
 

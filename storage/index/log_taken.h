@@ -6,12 +6,19 @@
  * log's clock goes on from where it was. Where it is set forward, the marks
  * move with it, and they return if the step is taken back.
  *
- * The times in sequences cannot move, so expiry adds `held_ms` to them. That
- * ends after LOG_TAKEN_HOLD_MS or with the process, because a step can be
- * right: it is all that a virtual machine may see of a pause.
+ * The times in sequences cannot move, so expiry adds `held_ms` to them. Each
+ * step is held for LOG_TAKEN_HOLD_MS and no longer, because it can be right: it
+ * is all that a virtual machine may see of a pause.
  *
- * Only the wall clock knows how long a node was down. If it starts behind the
- * log, its first step is its correction, which does age the earlier marks.
+ * Only the wall clock knows how long a node was down, and it may be wrong. So a
+ * downtime does age events, but it is *doubted* for LOG_TAKEN_DOUBT_MS: what it
+ * expires is hidden, and stays on disk. A restart turns each held step into
+ * such a downtime. The holds count running time only, so neither a restart nor
+ * another step shortens one. A clock that goes back, also between two runs,
+ * takes back the newest holds first.
+ *
+ * If the clock starts further behind the log than that, its first step is its
+ * correction, which reveals the downtime.
  *
  * A plain value; a log's is under its known_lock. Only storage/log*.c include
  * this.
@@ -34,6 +41,16 @@
 /* An operator has so long to correct a clock that has stepped forward. */
 #define LOG_TAKEN_HOLD_MS (UINT64_C(24) * 3600 * 1000)
 
+/* The same for a clock that was ahead at the start. It is shorter, because the
+ * content of expired events stays on disk meanwhile. */
+#define LOG_TAKEN_DOUBT_MS (UINT64_C(3600) * 1000)
+
+/* A shorter step or downtime is neither reported nor saved. */
+#define LOG_TAKEN_NOTABLE_MS 60000
+
+/* Further steps join the last hold, and extend it. */
+#define LOG_TAKEN_HOLDS_MAX 32
+
 /* More than those steps are in a hundred years. */
 #define LOG_TAKEN_MARKS_MAX 1024
 
@@ -45,20 +62,33 @@ struct log_taken_mark {
     bool pinned; /* see log_taken_pin(); it is not saved */
 };
 
+/* A forward step or a downtime that can still be taken back. */
+struct log_taken_hold {
+    uint64_t held_ms;  /* its part of the log's `held_ms` */
+    uint64_t moved_ms; /* how far the marks can go back */
+    uint64_t after_ms; /* only the marks after this time; 0: all */
+    uint64_t left_ms;  /* until it counts for good */
+    bool doubted;      /* `moved_ms` has aged events */
+};
+
 struct log_taken {
     struct log_taken_mark marks[LOG_TAKEN_MARKS_MAX]; /* ascending */
     size_t count;
     uint64_t clock_ms; /* the clock of the marks */
     uint64_t ahead_ms; /* by so much it is ahead of the wall clock, about */
     struct moment now; /* when it was read */
-    uint64_t held_ms;  /* forward steps that were not taken back */
-    uint64_t moved_ms; /* how much of them the marks can go back */
-    uint64_t sure_ms;  /* the marks up to this one precede a slow start */
-    uint64_t since_ms; /* when the time for those three began; monotonic */
-    bool runs;         /* it was read since the start */
-    bool saved;        /* the marks are on disk as they are here */
-    bool stepped;      /* they may have moved since they were saved */
-    bool paused;       /* see log_window_pause() */
+    struct log_taken_hold holds[LOG_TAKEN_HOLDS_MAX]; /* the oldest first */
+    size_t hold_count;
+    uint64_t held_ms;     /* forward steps that have not aged events */
+    uint64_t doubted_ms;  /* downtimes that have, and may be wrong */
+    uint64_t corrections; /* how often a notable hold was taken back */
+    int64_t stepped_ms;   /* the sum of all steps since the start */
+    uint64_t sure_ms;     /* the marks up to this one precede a slow start */
+    bool runs;            /* it was read since the start */
+    bool saved;           /* the marks are on disk as they are here */
+    bool stepped;         /* they may have moved since they were saved */
+    bool due;             /* a notable hold has changed since then */
+    bool paused;          /* see log_window_pause() */
 };
 
 /* It is `now`, and the log ends at `last_place`: before events come, as they
@@ -88,5 +118,8 @@ void log_taken_replay(struct log_taken *t, uint64_t last_place, uint64_t ms);
 
 /* A mark that was on disk; in their order. False: it is none. */
 bool log_taken_load(struct log_taken *t, struct log_taken_mark mark);
+
+/* The same for a saved hold, which is doubted from now on. */
+void log_taken_load_hold(struct log_taken *t, struct log_taken_hold hold);
 
 #endif

@@ -231,7 +231,7 @@ int log_flush(struct log *log, const struct log_flush *f)
     log->format.engine = r.engine;
     log->format.raised_stored = log->format.raised;
     log->taken.saved = true;
-    log->taken.stepped = false;
+    log->taken.stepped = log->taken.due = false;
     return 0;
 }
 

@@ -54,6 +54,11 @@
  * possible place. If the key is absent, all events count as stored at the next
  * append.
  *
+ * "holds": for each clock step or downtime that can still be taken back, its
+ * length, the time after which the marks of "taken" include it, its running
+ * time left, and how far the clock was behind before it, all in milliseconds.
+ * A release that ignores the key deletes expired events at once.
+ *
  * "removed" and "removed/N": the channels that have lost events, which tells
  * whether a stream's beginning is missing. "gone", "gone/s/N", "gone/c/N"
  * and "gone/r/N": the last lost event of each namespace, channel and prefix,
@@ -70,6 +75,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
@@ -89,6 +95,7 @@
 #define KEY_HOLDERS "holders"
 #define KEY_PRUNED "pruned"
 #define KEY_TAKEN "taken"
+#define KEY_HOLDS "holds"
 #define KEY_NODE_PLACE "node_place"
 #define KEY_BASE_FORMAT "base_format"
 #define KEY_JOURNAL "journal"
@@ -241,6 +248,50 @@ static bool load_visible(struct log *log, MDB_txn *txn)
     return log_meta_decode_shown(log, value);
 }
 
+static void load_holds(struct log *log, MDB_txn *txn)
+{
+    struct log_taken_hold h = {0};
+    struct bytes value = {0};
+
+    (void)log_txn_get_key(txn, log->meta, KEY_HOLDS, &value);
+    while (bytes_take_u64(&value, &h.moved_ms) &&
+           bytes_take_u64(&value, &h.after_ms) &&
+           bytes_take_u64(&value, &h.left_ms) &&
+           bytes_take_u64(&value, &h.held_ms)) {
+        log_taken_load_hold(&log->taken, h);
+    }
+}
+
+/* Events that a slow clock has dated must not expire at a restart, so the time
+ * by which it is or was behind stays held. */
+static int save_holds(struct log *log, MDB_txn *txn)
+{
+    const struct log_taken *t = &log->taken;
+    const struct log_taken_hold slow = {.held_ms = t->ahead_ms,
+                                        .left_ms = LOG_TAKEN_HOLD_MS};
+    uint64_t words[4 * (LOG_TAKEN_HOLDS_MAX + 1)];
+    size_t count = 0;
+
+    for (size_t n = 0; n <= t->hold_count; n++) {
+        const struct log_taken_hold *h =
+            n < t->hold_count ? &t->holds[n] : &slow;
+
+        if (larger(h->moved_ms, h->held_ms) >= LOG_TAKEN_NOTABLE_MS) {
+            words[count++] = htole64(h->moved_ms);
+            words[count++] = htole64(h->after_ms);
+            words[count++] = htole64(h->left_ms);
+            words[count++] =
+                htole64(h->held_ms - smaller(h->held_ms, h->moved_ms));
+        }
+    }
+    return count == 0 ? log_txn_delete_key(txn, log->meta, KEY_HOLDS)
+                      : log_txn_put_key(txn,
+                                        log->meta,
+                                        KEY_HOLDS,
+                                        words,
+                                        count * sizeof(words[0]));
+}
+
 /* Without the key, all that is there counts as taken by the next append. */
 static bool load_taken(struct log *log, MDB_txn *txn)
 {
@@ -263,12 +314,14 @@ int log_meta_save_taken(struct log *log, MDB_txn *txn)
 {
     const struct log_taken *taken = &log->taken;
     struct vector_entry entries[LOG_TAKEN_MARKS_MAX];
+    int error = save_holds(log, txn);
 
     for (size_t n = 0; n < taken->count; n++) {
         entries[n] = (struct vector_entry){.origin = taken->marks[n].place,
                                            .sequence = taken->marks[n].ms};
     }
-    return put_entries(log, txn, KEY_TAKEN, entries, taken->count);
+    return error != 0 ? error
+                      : put_entries(log, txn, KEY_TAKEN, entries, taken->count);
 }
 
 /* Format 1 allowed any even identity. */
@@ -363,6 +416,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
     load_eager(log, txn);
+    load_holds(log, txn);
     if (get_u64(log, txn, KEY_BASE_END, &number)) {
         log->base_end = number;
     }

@@ -431,6 +431,12 @@ bool log_window_is_dead(const struct log *log,
                         const struct record *record,
                         enum event_state state);
 
+/* Whether a correction of the clock could return this expired event to its
+ * window, so that it must keep its content. A full log still drops it. */
+bool log_window_may_return(struct log *log,
+                           uint64_t place,
+                           const struct record *record);
+
 /* Note what has gone of which nothing whole says so, after damaged records have
  * left the head, in that transaction; or were made whole there, as a step of
  * log_read_events(). */

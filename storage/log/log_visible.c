@@ -26,10 +26,12 @@ int log_visible_save(struct log *log, struct why *why)
     MDB_txn *txn;
     int error;
 
-    if (log->failed || (!log->visible_ahead && !log_manifest_is_behind(log))) {
+    if (log->failed || (!log->visible_ahead && !log->taken.due &&
+                        !log_manifest_is_behind(log))) {
         return 0;
     }
-    error = log_flush_begin(log, &txn);
+    error = log->taken.due ? log_flush_journal(log) : 0;
+    error = error != 0 ? error : log_flush_begin(log, &txn);
     if (error == 0) {
         error = log_txn_end(txn, 0); /* log_flush_begin() has written it */
     }

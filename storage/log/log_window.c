@@ -170,6 +170,84 @@ uint64_t log_window_wall_ms(const struct log *log)
     return log->taken.now.wall_ms;
 }
 
+struct log_window_clock log_window_clock(struct log *log)
+{
+    HOLD(&log->known_lock);
+    const struct log_taken *t = &log->taken;
+    struct log_window_clock c = {.downtime_ms = t->doubted_ms,
+                                 .corrections = t->corrections,
+                                 .stepped_ms = t->stepped_ms};
+
+    for (const struct log_taken_hold *h = t->holds;
+         h < t->holds + t->hold_count;
+         h++) {
+        if (h->moved_ms >= LOG_TAKEN_NOTABLE_MS) {
+            c.step_ms += h->doubted ? 0 : h->moved_ms;
+            c.left_ms =
+                c.left_ms > 0 ? smaller(c.left_ms, h->left_ms) : h->left_ms;
+        }
+    }
+    return c;
+}
+
+/* What counts since earlier has expired, even if no doubted time has passed. */
+static uint64_t surely_old_ms(const struct log *log, const struct log_space *s)
+{
+    const struct log_taken *t = &log->taken;
+    uint64_t ms =
+        t->clock_ms - smaller(t->clock_ms, t->ahead_ms + t->doubted_ms);
+
+    return ms - smaller(ms, s->window.age_max_ms);
+}
+
+bool log_window_hides(struct log *log)
+{
+    list_each(node, &log->spaces.order)
+    {
+        const struct log_space *s = space_at(node);
+        uint64_t old = log_window_taken_before(log, surely_old_ms(log, s));
+
+        if (index_window_next(log->index, s->node.key, old + 1) <
+            index_window_aged_before(log->index, s->node.key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The time for which the log has certainly had the event at `place`. */
+static uint64_t stored_for_ms(const struct log_taken *t, uint64_t place)
+{
+    uint64_t mark_ms =
+        smaller(log_taken_ms(t, place), t->clock_ms) + t->ahead_ms;
+    uint64_t ms = t->clock_ms - smaller(t->clock_ms, mark_ms);
+
+    for (size_t n = 0; n < t->hold_count; n++) {
+        ms -= mark_ms <= t->holds[n].after_ms
+                  ? smaller(ms, t->holds[n].moved_ms)
+                  : 0;
+    }
+    return ms;
+}
+
+bool log_window_may_return(struct log *log,
+                           uint64_t place,
+                           const struct record *record)
+{
+    const struct log_space *s;
+
+    if (log->taken.held_ms + log->taken.doubted_ms < LOG_TAKEN_NOTABLE_MS) {
+        return false;
+    }
+    s = (void *)map_find(&log->spaces.by_name,
+                         event_namespace(record->channel));
+    return s != NULL && s->window.channel.events_max > 0 &&
+           stored_for_ms(&log->taken, place) < s->window.age_max_ms &&
+           place < index_window_aged_before(log->index, s->node.key) &&
+           log_window_since(log, place, record->sequence, log->taken.held_ms) >=
+               surely_old_ms(log, s);
+}
+
 uint64_t log_window_since(const struct log *log,
                           uint64_t place,
                           uint64_t sequence,
@@ -419,7 +497,36 @@ static int change(struct log *log,
     s->window = *w;
     s->window.name_space = s->node.key;
     s->next_ms = s->own_ms = 0;
-    *ret = (struct index_change){s->node.key, w->channel, late.place};
+    *ret = (struct index_change){
+        s->node.key, w->channel, .expired_before = late.place};
+    return rc;
+}
+
+int log_window_revive(struct log *log, struct why *why)
+{
+    AUTO_FREE struct index_change *changes =
+        alloc_raw((log->spaces.by_name.count + 1) * sizeof(*changes));
+    size_t count = 0;
+    int rc = 0;
+
+    list_each(node, &log->spaces.order)
+    {
+        struct log_space *s = space_at(node);
+
+        if (rc == 0) {
+            rc = change(log,
+                        s,
+                        &s->window,
+                        log_window_wall_ms(log),
+                        &changes[count],
+                        why);
+            changes[count].revives =
+                changes[count].expired_before <
+                index_window_aged_before(log->index, s->node.key);
+            count++;
+        }
+    }
+    index_window_set(log->index, changes, rc == 0 ? count : 0);
     return rc;
 }
 

@@ -37,6 +37,25 @@ void log_window_now(struct log *log, struct moment now);
  * a later reading can include a step that the log has not seen. Same thread. */
 uint64_t log_window_wall_ms(const struct log *log);
 
+/* The wall time that may not have passed (storage/index/log_taken.h). */
+struct log_window_clock {
+    uint64_t step_ms;     /* notable forward steps, which expire nothing yet */
+    uint64_t downtime_ms; /* what this expires is hidden, but must stay */
+    uint64_t left_ms;     /* until the first of them counts for good; or 0 */
+    uint64_t corrections; /* when this changes, call log_window_revive() */
+    int64_t stepped_ms;   /* the sum of all steps since the start */
+};
+
+/* Any thread. */
+struct log_window_clock log_window_clock(struct log *log);
+
+/* Whether the log has events that a correction of the clock may return. */
+bool log_window_hides(struct log *log);
+
+/* Find the expired events anew, as a start would, and then call
+ * log_latest_elect(). Only the log thread. RC_IO. */
+int log_window_revive(struct log *log, struct why *why);
+
 /* While `paused`, the time that the functions here are given may be far ahead,
  * so no event ages by it. Append nothing meanwhile. Only the log thread, or
  * before it runs. */

@@ -56,7 +56,8 @@ static enum event_blank choose(const struct scrub_step *s,
     } else if ((owed_from == 0 || place < owed_from) &&
                log_visible_covers(
                    &s->visible, place, record->origin, record->sequence) &&
-               log_window_is_dead(s->log, record, state)) {
+               log_window_is_dead(s->log, record, state) &&
+               !log_window_may_return(s->log, place, record)) {
         return EVENT_BLANK_EXPIRED;
     }
     *ret_later = true;
@@ -162,5 +163,6 @@ bool log_scrub_is_dead(struct log *log,
     } else if (index_has(log->index, record->channel, place)) {
         state = index_state(log->index, record->channel, place, 0);
     }
-    return log_window_is_dead(log, record, state);
+    return log_window_is_dead(log, record, state) &&
+           !log_window_may_return(log, place, record);
 }

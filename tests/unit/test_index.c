@@ -285,7 +285,8 @@ TAP_CASE(index_survives_growing_and_shrinking_at_every_size)
 
 static void apply_window(struct index *i, struct index_window window)
 {
-    const struct index_change change = {bytes_text("default"), window, 0};
+    const struct index_change change = {bytes_text("default"),
+                                        .window = window};
 
     index_window_set(i, &change, 1);
 }

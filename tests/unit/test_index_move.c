@@ -12,8 +12,7 @@ static void move_in_ring(uint64_t bytes_max, uint64_t first, uint64_t moved)
 {
     const struct index_change change = {
         bytes_text("default"),
-        {.events_max = INDEX_UNLIMITED, .bytes_max = bytes_max},
-        0};
+        .window = {.events_max = INDEX_UNLIMITED, .bytes_max = bytes_max}};
     struct index *i = index_new(7);
     uint64_t places[16];
 

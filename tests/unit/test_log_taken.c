@@ -49,6 +49,12 @@ static void load(const struct log_taken *saved)
     for (size_t n = 0; n < saved->count; n++) {
         tap_check(log_taken_load(&taken, saved->marks[n]));
     }
+    for (size_t n = 0; n < saved->hold_count; n++) {
+        struct log_taken_hold h = saved->holds[n];
+
+        h.held_ms = 0;
+        log_taken_load_hold(&taken, h);
+    }
     tap_check(taken.saved);
 }
 
@@ -213,6 +219,92 @@ TAP_CASE(the_correction_of_a_slow_start_reveals_the_downtime)
     tap_check(is_about(2, MINUTE));
     step(7 * DAY);
     tap_check(is_about(1, DAY + MINUTE));
+}
+
+TAP_CASE(each_step_is_held_for_a_day_of_its_own)
+{
+    begin();
+    (void)take();
+    step(3 * DAY);
+    pass(23 * HOUR);
+    step(2 * DAY);
+    tap_equal(taken.held_ms, 5 * DAY);
+    pass(23 * HOUR);
+    tap_equal(taken.held_ms, 2 * DAY);
+    pass(HOUR);
+    tap_equal(taken.held_ms, 0);
+}
+
+TAP_CASE(endless_steps_do_not_hold_each_other_for_good)
+{
+    begin();
+    (void)take();
+    for (int n = 0; n < 10 * 24 * 60; n++) {
+        step(MINUTE);
+        pass(MINUTE);
+        tap_check(taken.held_ms <= 2 * DAY);
+        tap_check(taken.held_ms >= (n < 24 * 60 ? 0 : DAY - MINUTE));
+    }
+}
+
+TAP_CASE(a_downtime_is_doubted_for_an_hour_of_running_time)
+{
+    begin();
+    (void)take();
+    restart_after(2 * DAY, 0);
+    for (int n = 0; n < 6; n++) {
+        tap_check(taken.doubted_ms >= 2 * DAY - SECOND);
+        restart_after(10 * SECOND, 0);
+        pass(10 * MINUTE);
+        tap_check(taken.due);
+    }
+    tap_equal(taken.doubted_ms, 0);
+    tap_check(age(1) >= 2 * DAY);
+}
+
+TAP_CASE(the_correction_of_a_fast_start_restores_the_ages)
+{
+    for (int restarts = 0; restarts < 2; restarts++) {
+        begin();
+        (void)take();
+        pass(MINUTE);
+        restart_after(0, 2 * DAY);
+        (void)take();
+        pass(MINUTE);
+        restart_after(0, 3 * DAY);
+        if (restarts) {
+            restart_after(0, -5 * (int64_t)DAY);
+        } else {
+            step(-5 * (int64_t)DAY);
+        }
+        tap_equal(taken.corrections, 1);
+        tap_equal(taken.doubted_ms, 0);
+        tap_check(age(1) >= 2 * MINUTE - 3 * SECOND &&
+                  age(1) < 2 * MINUTE + 3 * SECOND);
+        tap_check(age(2) >= MINUTE - 3 * SECOND &&
+                  age(2) < MINUTE + 3 * SECOND);
+    }
+}
+
+/* load() checks the order of the marks. */
+TAP_CASE(any_series_of_steps_and_starts_leaves_marks_that_load)
+{
+    uint64_t seed = 1;
+
+    begin();
+    for (int n = 0; n < 20000; n++) {
+        int64_t ms;
+
+        seed = seed * 6364136223846793005 + 1442695040888963407;
+        ms = (int64_t)((seed >> 20) % (4 * DAY)) - 2 * (int64_t)DAY;
+        (void)take();
+        pass((seed >> 8) % MINUTE);
+        if (seed >> 62 == 0) {
+            restart_after(SECOND, ms);
+        } else {
+            step(ms);
+        }
+    }
 }
 
 TAP_CASE(a_start_makes_nothing_young_and_nothing_old)

@@ -10,7 +10,8 @@
 #include "tests/lib/tap.h"
 
 #define ROOM ((size_t)2 << 20)
-#define LARGE UINT64_C(999999999999999)
+/* Byte counters get longer, but most of the figures stay far shorter. */
+#define LARGE UINT64_C(9999999999999)
 
 /* Tests write JSON with single quotes. */
 static void quote(struct buffer *text)
@@ -270,6 +271,8 @@ TAP_CASE(what_needs_attention_is_a_warning)
     expect(TWO(SOURCE("up", 0), ",'sources':[{'namespace':'n','slow':true}]"),
            "degraded source_slow");
     expect(GAUGES("'log_forks':1"), "degraded forked");
+    expect(GAUGES("'log_clock_step_ms':60000,'log_clock_grace_ms':1"),
+           "degraded clock_step");
     expect(GAUGES("'catalog_faults':1"), "degraded catalog_fault");
     expect(TWO(",'version':'1'", ",'version':'1'"), "healthy");
     expect(TWO(",'version':'1'", ",'version':'2'"), "degraded versions_differ");

@@ -138,6 +138,7 @@ struct log_scrubber {
     struct floor_list floors;
     struct log_floor_state floor_state;
     uint64_t floors_edition;
+    uint64_t corrections; /* of the clock, which it has followed */
     struct log_sinks sinks;
     struct log_owed owed;
     bool for_0_9; /* that release must be able to open the log */
@@ -360,8 +361,13 @@ static void report_format(const struct log_scrubber *s)
 int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
+    struct log *log = s->options.log;
+    uint64_t corrections = log_window_clock(log).corrections;
+    bool corrected = s->corrections != corrections;
     bool changed = false;
+    int rc = corrected ? log_window_revive(log, why) : 0;
 
+    s->corrections = corrections;
     if (registry != NULL && s->floors_edition != registry_edition(registry)) {
         changed = registry_changed(registry, FLOOR_PREFIX, &s->floors_edition);
         if (changed) {
@@ -373,12 +379,14 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
         tell_progress(s);
     }
     s->floor_state.now_ms = clock_now().wall_ms;
-    return log_floor_apply(s->options.log,
-                           &s->floor_state,
-                           s->floors.items,
-                           s->floors.count,
-                           changed,
-                           why);
+    rc = rc != 0 ? rc
+                 : log_floor_apply(log,
+                                   &s->floor_state,
+                                   s->floors.items,
+                                   s->floors.count,
+                                   changed || corrected,
+                                   why);
+    return rc == 0 && corrected ? log_latest_elect(log, why) : rc;
 }
 
 int log_scrubber_configure(struct log_scrubber *s,

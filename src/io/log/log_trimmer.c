@@ -10,6 +10,7 @@
 #include "src/node/config/rollout.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
+#include "storage/index/log_taken.h"
 #include "storage/log/log_budget.h"
 #include "storage/log/log_loss.h"
 #include "storage/log/log_retries.h"
@@ -24,6 +25,9 @@
 /* A damaged value stays for log.age_max, but at least until the peers have been
  * asked for it twice (src/io/cluster/cluster_repair.c). */
 #define DAMAGED_MS_MIN 25000
+
+/* The shortest downtime that is reported. */
+#define DOWNTIME_MS_MIN (UINT64_C(3600) * 1000)
 
 bool log_trimmer_lacks_catalog(struct log_trimmer *t)
 {
@@ -41,6 +45,7 @@ static void tick(struct log_trimmer *t)
     struct index *index = log_index(t->log);
     struct usage_values usage =
         index_latest_usage(index, bytes_of(NULL, 0), NULL);
+    struct log_window_clock clock = log_window_clock(t->log);
     struct log_stat stat;
 
     if (t->inbox->clock_unchecked) {
@@ -58,28 +63,64 @@ static void tick(struct log_trimmer *t)
                 (stat.index_bytes_max > 0 &&
                  usage.memory >
                      USAGE_VALUES_MEMORY_MAX(stat.index_bytes_max) / 4 * 3),
+            .doubted = clock.downtime_ms > 0 ||
+                       (clock.step_ms > 0 && log_window_hides(t->log)),
             .complete = is_complete(t)});
 }
 
-static uint64_t older_than_ms(struct log_trimmer *t)
+/* The time before which events are too old, if `doubted_ms` has not passed. */
+static uint64_t older_than_ms(struct log_trimmer *t, uint64_t doubted_ms)
 {
     uint64_t wall_ms = log_window_wall_ms(t->log);
+    uint64_t ms = t->age_max_ms == 0 || t->age_max_ms > wall_ms
+                      ? t->crowd_ms
+                      : larger(t->crowd_ms, wall_ms - t->age_max_ms);
 
-    if (log_trimmer_lacks_catalog(t)) {
-        return 0;
-    }
-    return t->age_max_ms == 0 || t->age_max_ms > wall_ms
-               ? t->crowd_ms
-               : larger(t->crowd_ms, wall_ms - t->age_max_ms);
+    return log_trimmer_lacks_catalog(t) ? 0 : ms - smaller(ms, doubted_ms);
 }
 
-/* Only the trim enforces log.age_max, and it needs many runs after a downtime
- * or a burst of events. Readers must not get those events meanwhile. */
+/* Only the trim enforces log.age_max. It spares what a doubted downtime has
+ * expired, and needs many runs after that or a burst of events. Readers must
+ * not get those events meanwhile. */
 static int hide_backlog(struct log_trimmer *t, struct why *why)
 {
-    uint64_t before_ms = t->backlog ? older_than_ms(t) : 0;
+    bool lags = t->backlog || log_window_clock(t->log).downtime_ms > 0;
+    uint64_t before_ms = lags ? older_than_ms(t, 0) : 0;
 
     return before_ms > 0 ? log_window_expire_all(t->log, before_ms, why) : 0;
+}
+
+/* A short downtime, or one that has expired nothing, needs no operator. */
+static void report_clock(struct log_trimmer *t)
+{
+    struct log_window_clock c = log_window_clock(t->log);
+    int64_t step_ms = c.stepped_ms - t->stepped_ms;
+    bool hides = c.downtime_ms >= DOWNTIME_MS_MIN && log_window_hides(t->log);
+
+    if (llabs(step_ms) >= LOG_TAKEN_NOTABLE_MS) {
+        logger_line(
+            LOGGER_LOG_CLOCK_STEP,
+            "seconds=%lld held_seconds=%llu minutes_left=%llu action=\"if the "
+            "clock is wrong now, correct it\"",
+            (long long)(step_ms / 1000),
+            (unsigned long long)(c.step_ms / 1000),
+            (unsigned long long)(c.left_ms / 60000));
+    }
+    if (hides && !t->hides) {
+        logger_line(
+            LOGGER_LOG_DOWNTIME,
+            "seconds=%llu minutes_left=%llu action=\"if the node was not "
+            "down for so long, correct the clock, and the expired "
+            "events return\"",
+            (unsigned long long)(c.downtime_ms / 1000),
+            (unsigned long long)(c.left_ms / 60000));
+    }
+    t->stepped_ms = c.stepped_ms;
+    t->hides = hides;
+    metrics_set(t->metrics, log_clock_step_ms, c.step_ms);
+    metrics_set(t->metrics, log_clock_downtime_ms, c.downtime_ms);
+    metrics_set(
+        t->metrics, log_clock_grace_ms, hides || c.step_ms > 0 ? c.left_ms : 0);
 }
 
 void log_trimmer_start(struct log_trimmer *t)
@@ -89,6 +130,7 @@ void log_trimmer_start(struct log_trimmer *t)
     t->backlog = true;
     tick(t);
     (void)hide_backlog(t, &why); /* the first review repeats a failed read */
+    report_clock(t);
 }
 
 int log_trimmer_review(struct log_trimmer *t, struct why *why)
@@ -193,7 +235,7 @@ int log_trimmer_run(struct log_trimmer *t,
                     bool refusing,
                     struct why *why)
 {
-    uint64_t before_ms = older_than_ms(t);
+    uint64_t before_ms = older_than_ms(t, log_window_clock(t->log).downtime_ms);
     uint64_t overrun = log_budget_overrun(t->log);
     size_t rounds = 0;
     int count;
@@ -203,6 +245,8 @@ int log_trimmer_run(struct log_trimmer *t,
         log_latest_expire(t->log, why) != 0) {
         return RC_IO;
     }
+    report_clock(t);
+
     /* The new windows come within moments, but publishers cannot wait. */
     if (log_inbox_is_behind(t->inbox) && (t->joining || !refusing)) {
         return 0;

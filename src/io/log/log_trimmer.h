@@ -18,6 +18,8 @@ struct log_trimmer {
     struct metrics *metrics;
     uint64_t age_max_ms; /* 0: no limit */
     uint64_t crowd_ms;   /* what is older goes, for the room of its origins */
+    int64_t stepped_ms;  /* the steps of the clock that it has seen */
+    bool hides;          /* it has logged that a downtime hides events */
     bool joining;        /* it may not have heard of the peers' catalog yet */
     bool backlog;        /* more may be too old than one run deletes */
 };

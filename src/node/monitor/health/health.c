@@ -719,6 +719,46 @@ static void check_sink(struct health *h, struct bytes json)
     }
 }
 
+/* A node that has neither stepped nor been down vouches for the time. */
+static bool knows_time(const struct health *h)
+{
+    for (const struct health_node *n = h->nodes; n < h->nodes + h->node_count;
+         n++) {
+        if (n->responded && gauge(n, "log_clock_step_ms") == 0 &&
+            gauge(n, "log_clock_downtime_ms") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Both are warnings, because a pause or a downtime can be real. The deadline is
+ * no time of day, which a wrong clock would give wrongly. */
+static void check_clock(const struct health *h, const struct health_node *n)
+{
+    uint64_t step_ms = gauge(n, "log_clock_step_ms");
+    uint64_t ms = step_ms > 0 ? step_ms : gauge(n, "log_clock_downtime_ms");
+    uint64_t left_ms = gauge(n, "log_clock_grace_ms");
+    uint64_t minutes = (ms + 30000) / 60000;
+
+    if (left_ms > 0 && (step_ms > 0 || !knows_time(h))) {
+        ADD_WARNING(n,
+                    step_ms > 0 ? "clock_step" : "clock_downtime",
+                    "The clock of node %s %s %" PRIu64 "h %" PRIu64
+                    "min%s. If the clock is wrong, correct it within %" PRIu64
+                    "h %" PRIu64 "min, "
+                    "or events are deleted early. If it is right, do nothing.",
+                    n->name,
+                    step_ms > 0 ? "has stepped forward by"
+                                : "shows a downtime of",
+                    minutes / 60,
+                    minutes % 60,
+                    step_ms > 0 ? "" : ", so the node hides events as expired",
+                    left_ms / 3600000,
+                    left_ms / 60000 % 60);
+    }
+}
+
 static void check_resources(struct health *h, const struct health_node *n)
 {
     size_t errors = h->list.counts[HEALTH_ERROR];
@@ -727,6 +767,7 @@ static void check_resources(struct health *h, const struct health_node *n)
     uint64_t files_max = gauge(n, "process_max_fds");
 
     check_disk(n);
+    check_clock(h, n);
     if (waiting > 0) {
         ADD_WARNING(n,
                     "recheck_failing",
