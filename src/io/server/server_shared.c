@@ -375,10 +375,13 @@ static void save_registry(struct server_shared *s)
 static void on_retire(uv_timer_t *timer)
 {
     struct server_shared *s = timer->data;
+    struct log_window_clock clock = log_window_clock(s->log);
     struct moment now = clock_now();
     uint64_t wait_ms = AGAIN_MS;
     struct why why;
 
+    /* An erasure must outlast the events that a correction would return. */
+    now.wall_ms -= smaller(now.wall_ms, clock.step_ms + clock.downtime_ms);
     if (now.mono_ms >= s->retire.review_ms) {
         s->retire.spare_bytes = spare_bytes(s);
     }

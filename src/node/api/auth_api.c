@@ -219,7 +219,12 @@ enum problem auth_api_revoke(struct client *client,
         return PROBLEM_REVOCATION_MALFORMED;
     }
     if (SHARD_METRIC(client->shard, cluster_clock_wrong) == 0) {
-        revocation_sweep(table, o->registry, now.wall_ms);
+        /* A correction of the clock would make a revoked token valid again. */
+        uint64_t ms = SHARD_METRIC(shard, log_clock_step_ms) +
+                      SHARD_METRIC(shard, log_clock_downtime_ms);
+
+        revocation_sweep(
+            table, o->registry, now.wall_ms - smaller(now.wall_ms, ms));
     }
     if (undo && !revocation_undo(o->registry, now.wall_ms, r.name)) {
         return PROBLEM_REVOCATION_UNKNOWN;
