@@ -610,11 +610,6 @@ static int open_plane(void *context,
     return take_file(p, p->file, SERVER_RELOAD_START, true, why);
 }
 
-static struct config_snapshot *previous_config(void *context)
-{
-    return ((struct plane *)context)->config;
-}
-
 static struct config_snapshot *current_config(void *context)
 {
     struct plane *p = context;
@@ -1024,6 +1019,5 @@ struct server_plane plane_view(struct plane *p)
                                  .open = open_plane,
                                  .config = current_config,
                                  .tick = tick,
-                                 .answer = answer,
-                                 .previous = previous_config};
+                                 .answer = answer};
 }

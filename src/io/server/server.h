@@ -74,10 +74,6 @@ struct server_plane {
 
     /* Fill in the answer: see control_api.h. */
     void (*answer)(void *context, struct call *call);
-
-    /* Between open() and the first config(): the configuration that the data
-     * directory had before this start, borrowed. */
-    struct config_snapshot *(*previous)(void *context);
 };
 
 /* What settings say of a part stands in the options that the part is made with;

@@ -14,7 +14,6 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/program/program.h"
-#include "src/node/config/apis.h"
 #include "src/node/erasure/floor.h"
 #include "storage/log/log.h"
 #include "storage/log/log_trap.h"
@@ -249,21 +248,19 @@ static uint64_t newest_event_ms(const struct server_common *c)
     return newest_ms;
 }
 
-/* No peer has checked the clock yet, so the log waits, unless it has to count
- * what a shorter window expires. A floor in the future would expire events on
- * all nodes; if the clock is right, what expired in a week without events has
- * long left the disk. An implicit namespace has no version that shows whether
- * the cluster replaced it long ago, so its floor is always dated back. */
-static void distrust_clock(const struct server_common *c,
-                           uint64_t edition,
-                           bool shortens)
+/* No peer has checked the clock yet, so the log waits. A floor in the future
+ * would expire events on all nodes; if the clock is right, what expired in a
+ * week without events has long left the disk. An implicit namespace has no
+ * version that shows whether the cluster replaced it long ago, so its floor is
+ * always dated back. */
+static void distrust_clock(const struct server_common *c, uint64_t edition)
 {
     const uint64_t week_ms = UINT64_C(7) * 24 * 3600 * 1000;
     uint64_t newest_ms = newest_event_ms(c);
     bool far = newest_ms > 0 && clock_now().wall_ms > newest_ms + week_ms;
 
     floor_backdate(c->shared.registry, edition, newest_ms, far);
-    log_window_pause(c->log, far || !shortens);
+    log_window_pause(c->log, true);
 }
 
 bool server_common_is_cut_off(void *common)
@@ -280,8 +277,6 @@ static int open_catalog(struct server_common *c, struct why *why)
 {
     const struct server_plane *plane = &c->options->plane;
     struct moment now = clock_since_boot();
-    struct config_snapshot *previous;
-    size_t shortened;
     uint64_t edition = registry_edition(c->shared.registry);
     int rc = plane->open(
         plane->context,
@@ -294,11 +289,9 @@ static int open_catalog(struct server_common *c, struct why *why)
     if (rc != 0) {
         return rc;
     }
-    previous = config_snapshot_ref(plane->previous(plane->context));
     check(server_common_follow(c));
-    free(apis_shortened(previous, c->config, &shortened));
     if (c->options->cluster != NULL) {
-        distrust_clock(c, edition, shortened > 0);
+        distrust_clock(c, edition);
     }
     log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
@@ -310,11 +303,7 @@ static int open_catalog(struct server_common *c, struct why *why)
         .scrub_after_ms = c->options->log_thread.scrub_after_ms,
         .node = c->node,
         .seed = server_common_random()});
-
-    /* Only against the previous windows can it count what the file expires. */
-    rc = shortened > 0 ? log_scrubber_configure(c->scrubber, previous, why) : 0;
-    config_snapshot_unref(previous);
-    rc = rc != 0 ? rc : log_scrubber_configure(c->scrubber, c->config, why);
+    rc = log_scrubber_configure(c->scrubber, c->config, why);
     if (rc == 0 && !c->shared.dir.archive_is_applied) {
         rc = log_scrubber_erase_archived(c->scrubber, why);
     }
