@@ -138,6 +138,9 @@ def history(node, pattern, after=None):
 
 
 def erase(node, *words):
+    """Releases before 0.22.0 have no --all, and fixtures are made with them."""
+    if words[1:] in ((), ("--wait",)) and words[0].startswith("/"):
+        words += ("--all",) * ("--all" in weir("erase", "--help"))
     return weir("erase", f"http://{node.host}:{node.port}", "--key", node.key(),
                 *words)
 

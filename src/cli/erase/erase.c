@@ -268,6 +268,7 @@ static void job_wait(struct erase_job *e, uint64_t timeout_s)
 #define FIRST_IDENTIFIER 1 /* among the operands */
 
 static const struct options_entry entries[] = {
+    {"all", NULL, "Erase all events so far of CHANNEL.", false},
     {"wait",
      NULL,
      "Return when every node has removed the events from its disk. It does "
@@ -379,6 +380,12 @@ static int check_operands(const struct options *o)
     if (channel_name_parse_pattern(bytes_text(o->operands[0]), &channel) != 0) {
 
         return options_refuse_channel(o->command, o->operands[0]);
+    }
+    /* A script's list of identifiers can be empty. */
+    if (options_has(o, "all") == (o->operand_count > FIRST_IDENTIFIER)) {
+        return options_complain(o->command,
+                                "give either the identifiers of the events, or "
+                                "--all to erase the whole channel");
     }
     for (size_t n = FIRST_IDENTIFIER; n < o->operand_count; n++) {
         if (!erasure_text_identifier(bytes_text(o->operands[n]), &event)) {
@@ -598,7 +605,7 @@ static int check_usage(const struct options *o)
     bool lists = options_has(o, "list");
     bool applies = options_has(o, "apply");
 
-    if (lists + applies + (o->operand_count > 0) > 1) {
+    if (lists + applies + (o->operand_count > 0 || options_has(o, "all")) > 1) {
         return options_complain(o->command,
                                 "give only one of CHANNEL, --list and --apply");
     }
@@ -647,12 +654,10 @@ static int run(const struct options *o)
 const struct command erase_command = {
     .name = "weir erase",
     .brief = "Erase stored events on all nodes.",
-    .summary = "Erase the events so far of CHANNEL, which may be a wildcard "
-               "such as '/chat/*', or only those with the given identifiers. "
-               "This cannot be undone. Requires the erase permission; --list "
-               "and --apply require an admin key.",
-    .details = "Quote shell variables: an empty IDENTIFIER is an error, but "
-               "without any, the\nwhole channel is erased.\n",
+    .summary = "Erase the events of CHANNEL that have the given identifiers, "
+               "or with --all every event so far. CHANNEL may be a wildcard "
+               "such as '/chat/*'. This cannot be undone. Requires the erase "
+               "permission; --list and --apply require an admin key.",
     .operands = "[URL] [CHANNEL [IDENTIFIER...]]",
     .operands_max = SIZE_MAX,
     .url_operand = 1,
