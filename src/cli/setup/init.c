@@ -221,7 +221,6 @@ static void print_cluster(const struct options *o, struct buffer *text)
         cluster_address_print(&route, listen);
     }
     buffer_printf(text,
-                  "search_working_directory = false\n"
                   "data_dir = \"/var/lib/weir\"\n"
                   "listen = none # no plain HTTP\n"
                   "admin.listen = 127.0.0.1:8090 # the console\n"

@@ -445,12 +445,6 @@ void settings_doubts_tell(const struct settings *s,
     doubt_retention(s, tell);
     doubt_replaced(&s->replaced_by_dev, tell);
     doubt_retired(&s->retired, tell);
-    for (size_t i = 0; i < s->from_working_directory.count; i++) {
-        tell(s->from_working_directory.items[i],
-             "its relative path is resolved against the working directory, "
-             "not the configuration file's directory; use an absolute path, "
-             "or begin the file with search_working_directory = false");
-    }
     if (s->api.limits.connections_max > most) {
         warn(tell,
              "limits.connections_max",

@@ -30,7 +30,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define ENTRIES_MAX 192
 #define NAME_BYTES_MAX 128
@@ -59,6 +58,7 @@ struct load {
     const char *name;     /* of the file */
     int rc;               /* of the first fault; 0: there is none yet */
     struct why faults;    /* one behind the other */
+    char written_dir[FILE_PATH_BYTES_MAX]; /* data_dir, if it was resolved */
 };
 
 /* What is wrong with one setting hides nothing of the next. */
@@ -101,79 +101,60 @@ static unsigned *lines_of(struct load *l, const struct settings_table *table)
                                             : l->titled_lines;
 }
 
-/* Resolves the relative paths of a configuration file against the directory of
- * that file.
- *
- * Earlier releases used the working directory, so a path that works from there
- * stays as it is: one that exists there, and one that the node creates, if it
- * exists in neither place and can be created there. The setting
- * search_working_directory (`search`) turns that off.
- * Symbolic links to the configuration file are not followed: Kubernetes swaps
- * their targets at every change, and the paths must stay the same. */
-
-static bool is_working_directory(const char *directory)
+static bool is_same_file(const char *a, const char *b)
 {
-    struct stat working;
-    struct stat other;
+    struct stat first;
+    struct stat second;
 
-    return stat(".", &working) == 0 && stat(directory, &other) == 0 &&
-           working.st_dev == other.st_dev && working.st_ino == other.st_ino;
+    return stat(a, &first) == 0 && stat(b, &second) == 0 &&
+           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
-static bool can_create(const char *path)
-{
-    AUTO_FREE char *copy = alloc_text(path);
-
-    return access(dirname(copy), W_OK | X_OK) == 0;
-}
-
-/* Returns true if `*path` stays relative to the working directory. */
-static bool resolve(const char *directory,
-                    bool search,
-                    enum settings_path kind,
-                    char **path)
+static int resolve(const char *directory, char **path, struct why *why)
 {
     char beside[FILE_PATH_BYTES_MAX];
+    int rc;
 
     if ((*path)[0] == '/' || backend_url_valid(*path)) {
-        return false;
+        return 0;
     }
-    if ((search && file_exists(*path)) ||
-        file_join(directory, *path, beside, NULL) != 0 ||
-        (search && kind == SETTINGS_PATH_MADE && !file_exists(beside) &&
-         can_create(*path))) {
-        return true;
+    rc = file_join(directory, *path, beside, why);
+    if (rc == 0) {
+        free(*path);
+        *path = alloc_text(beside);
     }
-    free(*path);
-    *path = alloc_text(beside);
-    return false;
+    return rc;
 }
 
-/* Resolve the paths that the file `config` has just assigned to `entry` in
- * `target`. Does nothing for a setting that is no path, or for a URL. Returns
- * true if a path stays relative to a working directory that is not the
- * directory of `config`. */
-static bool settings_path_resolve(const char *config,
-                                  bool search,
-                                  const struct settings_entry *entry,
-                                  void *target)
+/* Resolve the relative paths that were just assigned to `entry` against the
+ * directory of the file. A symbolic link to the file is not followed, because
+ * Kubernetes swaps its target at every change, and the paths must not move. */
+static int resolve_paths(struct load *l,
+                         const struct settings_entry *entry,
+                         struct why *why)
 {
-    AUTO_FREE char *copy = alloc_text(config);
+    AUTO_FREE char *copy = alloc_text(l->name);
     const char *directory = dirname(copy);
-    void *field = (char *)target + entry->offset;
+    void *field = (char *)l->at.target + entry->offset;
     const struct texts *list = field;
-    bool stays = false;
+    int rc = 0;
 
-    if (entry->path == SETTINGS_PATH_NONE || is_working_directory(directory)) {
-        return false;
+    if (!entry->path || is_same_file(".", directory)) {
+        return 0;
+    }
+    if (field == &l->settings->server.log.dir) {
+        (void)snprintf(l->written_dir,
+                       sizeof(l->written_dir),
+                       "%s",
+                       l->settings->server.log.dir);
     }
     if (entry->type == SETTINGS_TEXT) {
-        return resolve(directory, search, entry->path, field);
+        return resolve(directory, field, why);
     }
-    for (size_t i = 0; i < list->count; i++) {
-        stays |= resolve(directory, search, entry->path, &list->items[i]);
+    for (size_t i = 0; rc == 0 && i < list->count; i++) {
+        rc = resolve(directory, &list->items[i], why);
     }
-    return stays;
+    return rc;
 }
 
 static int take_retired(struct load *l,
@@ -185,7 +166,10 @@ static int take_retired(struct load *l,
     struct buffer texts = {.cap = CONFIG_VARIABLE_BYTES_MAX};
     int rc = config_variable_replace(&value, 1, &texts, why);
 
-    texts_add(&l->settings->retired, bytes_text(retired->name));
+    if (retired->current == NULL ||
+        !bytes_equal_text(value, retired->current)) {
+        texts_add(&l->settings->retired, bytes_text(retired->name));
+    }
     return rc != 0 ? rc : settings_retired_check(retired, value, why);
 }
 
@@ -245,11 +229,8 @@ static int take_setting(struct load *l,
         rc = settings_value_assign(
             entry, l->at.target, item->values, item->value_count, why);
     }
-    if (rc == 0 && settings_path_resolve(l->name,
-                                         l->settings->search_working_directory,
-                                         entry,
-                                         l->at.target)) {
-        texts_add(&l->settings->from_working_directory, bytes_text(name));
+    if (rc == 0) {
+        rc = resolve_paths(l, entry, why);
     }
     if (table == &settings_titled_namespace && l->copies_line == 0 &&
         ((struct settings_namespace *)l->at.target)->rules.copies > 1) {
@@ -484,13 +465,6 @@ static int check_together(struct load *l, struct why *why)
     const struct settings *s = l->settings;
     uint8_t key[ISSUER_PUBLIC_BYTES];
 
-    l->line = line_of(l, "search_working_directory");
-    if (!s->search_working_directory && s->from_working_directory.count > 0) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "search_working_directory: must precede %s in the file",
-                       s->from_working_directory.items[0]);
-    }
     if (check_listen(l, why) != 0) {
         return RC_MALFORMED;
     }
@@ -530,6 +504,28 @@ static int check_together(struct load *l, struct why *why)
         }
     }
     return check_cluster(l, why);
+}
+
+/* Releases before 0.22.0 preferred the working directory. A node must not
+ * ignore its log there, and start with an empty or an older one. */
+static int check_data_dir(struct load *l, struct why *why)
+{
+    const char *beside = l->settings->server.log.dir;
+    char log[FILE_PATH_BYTES_MAX];
+
+    l->line = line_of(l, "data_dir");
+    if (l->line == LINE_OF_SET || l->written_dir[0] == '\0' ||
+        file_join(l->written_dir, "data.mdb", log, NULL) != 0 ||
+        !file_exists(log) || is_same_file(l->written_dir, beside)) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_EXISTS,
+                   "data_dir: this means '%s', beside the file, but '%s' in "
+                   "the working directory has a node's data; write the "
+                   "absolute path of the directory that this node must use",
+                   beside,
+                   l->written_dir);
 }
 
 /* The line of the first byte that is not UTF-8's. */
@@ -596,6 +592,9 @@ int settings_file_parse(struct settings *s,
     }
     if (rc == 0 && load.rc == 0) {
         rc = check_together(&load, &fault);
+    }
+    if (rc == 0 && load.rc == 0 && sets != NULL) {
+        rc = check_data_dir(&load, &fault);
     }
     if (rc == 0 && load.rc == 0) {
         rc = load_engines_check(s, &load.engine_lines, &load.line, &fault);

@@ -21,8 +21,8 @@ struct settings_file_sets {
  * settings_init() has prepared. After a failure `s` holds some of it and is
  * only good for settings_done(). Without any namespace in the text there is
  * one, "default". `name` is the file's path, for the sentences and for relative
- * paths (settings_file.c). RC_MALFORMED, RC_TOO_LARGE, RC_EXISTS, RC_NOT_FOUND.
- */
+ * paths. `sets` is NULL unless the node will use the file's data_dir.
+ * RC_MALFORMED, RC_TOO_LARGE, RC_EXISTS, RC_NOT_FOUND. */
 int settings_file_parse(struct settings *s,
                         const char *name,
                         struct bytes text,

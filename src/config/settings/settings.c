@@ -33,7 +33,6 @@ void settings_done(struct settings *s)
     settings_engine_free_all(s);
     aws_credentials_unref(s->aws.credentials);
     auth_rules_unref(s->api.rules);
-    texts_done(&s->from_working_directory);
     texts_done(&s->replaced_by_dev);
     texts_done(&s->retired);
     texts_done(&s->places);

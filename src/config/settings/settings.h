@@ -29,7 +29,6 @@ struct settings {
     enum logger_level log_level;
     enum logger_format log_format;
     bool watch_files;
-    bool search_working_directory; /* see settings_file.c */
     enum compatibility compatibility;
     uint8_t late_errors; /* or SETTINGS_BOOL_UNSET, as the next */
     uint8_t resume_long_ids;
@@ -59,9 +58,8 @@ struct settings {
     struct engine_settings *engines;
     size_t engine_count;
     bool shared_only; /* the file is applied to a node that has the engines */
-    struct texts from_working_directory; /* settings: see settings_file.c */
-    struct texts replaced_by_dev;        /* settings of the file */
-    struct texts retired;                /* see settings_retired.h */
+    struct texts replaced_by_dev; /* settings of the file */
+    struct texts retired;         /* see settings_retired.h */
     struct texts places; /* pairs of setting and line; see load_secrets.h */
 };
 

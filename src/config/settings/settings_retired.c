@@ -13,6 +13,9 @@ static const struct settings_retired table[] = {
                "[https://app.example.org]"},
     {.name = "keys.on_expiry",
      .warning = "connections end when their key expires"},
+    {.name = "search_working_directory",
+     .warning = "a relative path starts at the directory of this file",
+     .current = "false"},
 };
 
 const struct settings_retired *settings_retired_find(struct bytes name)

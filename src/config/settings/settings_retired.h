@@ -15,8 +15,10 @@
 struct settings_retired {
     const char *name;
     const char *warning; /* what the node now does */
-    const char *unsafe;  /* the value that is refused; NULL: there is none */
-    const char *remedy;  /* what to write instead of that value */
+    const char
+        *current;       /* the value that says just that, and gets no warning */
+    const char *unsafe; /* the value that is refused; NULL: there is none */
+    const char *remedy; /* what to write instead of that value */
 };
 
 /* NULL: no such setting was retired. */

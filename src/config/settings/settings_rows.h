@@ -40,9 +40,8 @@
     ENTRY(SETTINGS_TEXT, name, field, initial, 0, 0, NULL, __VA_ARGS__)
 #define LIST(name, field, initial, most, ...) \
     ENTRY(SETTINGS_LIST, name, field, initial, 0, most, NULL, __VA_ARGS__)
-#define PATH(...) TEXT(__VA_ARGS__, .path = SETTINGS_PATH_READ)
-#define PATHS(...) LIST(__VA_ARGS__, .path = SETTINGS_PATH_READ)
-#define MADE(...) TEXT(__VA_ARGS__, .path = SETTINGS_PATH_MADE)
+#define PATH(...) TEXT(__VA_ARGS__, .path = true)
+#define PATHS(...) LIST(__VA_ARGS__, .path = true)
 #define ADDRESS(name, field, initial, ...) \
     ENTRY(SETTINGS_ADDRESS, name, field, initial, 0, 0, NULL, __VA_ARGS__)
 

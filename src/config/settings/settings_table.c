@@ -15,11 +15,7 @@
 /* clang-format off */
 #define OWNER struct settings
 static const struct settings_entry node_entries[] = {
-    BOOL("search_working_directory", search_working_directory, "true",
-         "Look for a relative path in the working directory first, and then "
-         "beside this file. To look only beside this file, set it to false "
-         "before any path.", AGAIN),
-    MADE("data_dir", server.log.dir, "/var/lib/weir",
+    PATH("data_dir", server.log.dir, "/var/lib/weir",
          "Directory for the event log, the node ID and the token secret. "
          "Created if missing."),
     ADDRESS("listen", server.listen, "127.0.0.1:8080",
@@ -415,7 +411,7 @@ static const struct settings_entry node_entries[] = {
          "256M", 64 * M, 3 * G,
          "Memory limit per worker."),
 
-    MADE("audit.file", server.audit_file, "",
+    PATH("audit.file", server.audit_file, "",
          "Audit log file, with one line of JSON per grant, refusal, revocation "
          "and admin operation. A reload reopens it."),
     TEXT("sandbox.user", server.sandbox.user, "",

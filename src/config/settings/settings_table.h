@@ -45,13 +45,6 @@ enum settings_scope {
     SETTINGS_OF_EITHER, /* an API has the node's, unless it says */
 };
 
-/* Whether a text, or each item of a list, is a path: see settings_file.c. */
-enum settings_path {
-    SETTINGS_PATH_NONE,
-    SETTINGS_PATH_READ, /* it must exist */
-    SETTINGS_PATH_MADE, /* the node creates it if it is absent */
-};
-
 struct settings_entry {
     const char *name; /* "section.name", or no section */
     enum settings_type type;
@@ -71,7 +64,7 @@ struct settings_entry {
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
     size_t text_bytes_max; /* of a text or an item; 0: the usual limit */
     enum settings_scope scope;
-    enum settings_path path;
+    bool path; /* the text, or each item of the list, is a path */
     /* What the catalog has in its place, where that has AWS's word for it, or
      * what its file holds; "": nothing; NULL: itself. */
     const char *instead;

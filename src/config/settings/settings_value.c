@@ -181,7 +181,7 @@ static int assign_choices(const struct settings_entry *entry,
 
 static size_t text_bytes_max(const struct settings_entry *entry)
 {
-    return entry->text_bytes_max > 0 && entry->path == SETTINGS_PATH_NONE
+    return entry->text_bytes_max > 0 && !entry->path
                ? entry->text_bytes_max
                : SETTINGS_VALUE_TEXT_BYTES_MAX;
 }
