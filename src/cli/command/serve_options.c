@@ -18,6 +18,7 @@
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/os/issuer.h"
 #include "src/io/sandbox/sandbox.h"
+#include "src/io/server/data_dir.h"
 #include "src/io/tls/tls.h"
 #include "src/io/tls/tls_context.h"
 #include "src/node/config/auth_rules.h"
@@ -325,6 +326,8 @@ static int check_files(const struct settings *s, struct why *why)
                 &cluster.server.listen, &cluster.server.advertise, why);
         }
         serve_cluster_done(&cluster);
+    } else if (rc == 0) {
+        rc = data_dir_check_alone(s->server.log.dir, why);
     }
     if (rc == 0 && s->tls.listen.host[0] != 0) {
         rc = tls_context_new_server(&s->tls.context, &tls, why);

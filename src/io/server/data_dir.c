@@ -41,21 +41,39 @@ bool data_dir_has(const struct data_dir *d, const char *name)
 
 static void count_member(void *count, const struct gossip_member *m)
 {
-    (void)m;
-    ++*(size_t *)count;
+    *(size_t *)count += m->state != GOSSIP_FORGOTTEN;
 }
 
-static bool has_peers(const struct data_dir *d)
+/* A peer that has left counts, because it may only be restarting. */
+static bool lists_peers(const char *dir)
 {
     CLEANUP(buffer_done) struct buffer table = {.cap = CLUSTER_TABLE_BYTES_MAX};
     char path[FILE_PATH_BYTES_MAX];
     size_t count = 0;
 
-    return d->use == DATA_DIR_MEMBER &&
-           file_join(d->path, CLUSTER_TABLE_FILE, path, NULL) == 0 &&
+    return file_join(dir, CLUSTER_TABLE_FILE, path, NULL) == 0 &&
            cluster_table_read(path, &table, NULL) == 0 &&
            gossip_table_read(buffer_view(&table), count_member, &count) == 0 &&
            count > 1;
+}
+
+static bool has_peers(const struct data_dir *d)
+{
+    return d->use == DATA_DIR_MEMBER && lists_peers(d->path);
+}
+
+int data_dir_check_alone(const char *dir, struct why *why)
+{
+    if (!lists_peers(dir)) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_MALFORMED,
+                   "data_dir belongs to a member of a cluster, but "
+                   "cluster.listen is not set; restore the cluster settings "
+                   "(in the image, WEIR_JOIN). To run this node alone with the "
+                   "events that it has, delete '%s/" CLUSTER_TABLE_FILE "'",
+                   dir);
 }
 
 static int report(const struct data_dir *d,
@@ -230,7 +248,7 @@ int data_dir_check(struct data_dir *d, struct log *log, struct why *why)
     size_t count = d->use == DATA_DIR_BACKUP ? MANIFEST_RESUME : MANIFEST_FILES;
     struct manifest all[MANIFEST_FILES] = {0};
     struct log_stat stat;
-    int rc = 0;
+    int rc = d->use == DATA_DIR_NODE ? data_dir_check_alone(d->path, why) : 0;
 
     for (size_t i = 0; rc == 0 && i < count; i++) {
         rc = read_manifest(d, log, i, &all[i], why);

@@ -41,6 +41,11 @@ struct data_dir {
  * RC_CORRUPT, RC_UNSUPPORTED (a newer format), or those of reading a file. */
 int data_dir_check(struct data_dir *d, struct log *log, struct why *why);
 
+/* For a node without cluster settings. RC_MALFORMED: it has peers that nobody
+ * has forgotten, so it would acknowledge events that their readers never get.
+ */
+int data_dir_check_alone(const char *dir, struct why *why);
+
 bool data_dir_has(const struct data_dir *d, const char *name);
 
 #endif
