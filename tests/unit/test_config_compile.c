@@ -291,6 +291,24 @@ TAP_CASE(a_new_revision_of_the_node_reaches_every_api)
     config_snapshot_unref(next);
 }
 
+TAP_CASE(a_sink_that_another_node_created_earlier_is_compiled_again)
+{
+    CLEANUP(bench_done) struct bench b;
+
+    bench_init(&b);
+    for (uint64_t created_s = 2; created_s > 0; created_s--) {
+        struct resource r = *catalog_first(&b.catalog, RESOURCE_SINK, NULL);
+        struct config_snapshot *next;
+
+        r.created_s = created_s;
+        catalog_put(&b.catalog, &r);
+        next = compile(&b.catalog, &b.node, b.config);
+        tap_equal(next->sinks[0]->created_ms, created_s * 1000);
+        config_snapshot_unref(b.config);
+        b.config = next;
+    }
+}
+
 static struct resource *added_sink(const char *name, const char *url)
 {
     SCRATCH(spec);

@@ -245,13 +245,14 @@ HOLD_CASE(a_sent_event_is_not_called_confirmed_after_a_rewind)
 }
 
 /* Another node claims the new sink, and fails before it stores a cursor. */
-HOLD_CASE(a_new_sink_starts_one_delay_before_its_definition)
+HOLD_CASE(a_new_sink_starts_at_its_creation_even_if_it_first_runs_later)
 {
     sink_table_free(m->w->shard);
     m->w->shard->sinks = NULL;
     sink_record_remove(&m->record, SINK_RECORD_CURSOR, "");
     (void)model_publish(m, 0, MODEL_WELL, 0);
     model_run(m, 2 * SECOND);
+    m->w->catalog_sink->created_ms = m->w->now.wall_ms;
     (void)model_publish(m, 1, MODEL_WELL, 0);
     model_run(m, DELAY - SECOND);
     sink_record_put_lease(&m->record, &(struct sink_lease){.node = 99});

@@ -34,7 +34,9 @@ struct resource *resource_new(const struct resource *like)
     r->spec = bytes_keep(&behind, like->spec);
     r->made = bytes_keep(&behind, like->made);
     r->hash = hash_name(bytes_of(r + 1, (size_t)(behind - (uint8_t *)(r + 1))));
-    r->hash += r->kind;
+    /* Each node of a new cluster creates the sinks of its file, and must
+     * compile them again when an earlier node's replace them. */
+    r->hash += r->kind + (r->kind == RESOURCE_SINK ? r->created_s : 0);
     return r;
 }
 

@@ -51,7 +51,7 @@ struct resource {
     uint64_t modified_s;
 
     /* Of one in a catalog. */
-    uint64_t hash; /* of all above but the times */
+    uint64_t hash; /* of all above; of the times, only a sink's created_s */
     bool implied;  /* nobody has made it, and no registry has it */
     bool changed;  /* since that was read; and */
     bool fresh;    /* was not there then */

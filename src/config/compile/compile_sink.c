@@ -33,6 +33,7 @@ static int compile_declared(struct compile_context *c, void *value)
     struct buffer definition = {.cap = SINK_DEFINITION_BYTES_MAX};
     CLEANUP(sink_options_done) struct sink_options sink = {0};
     const struct resource *r = c->resource;
+    struct config_sink **compiled = value;
 
     if (compile_entry_find(c, RESOURCE_API, r->api) == NULL) {
         return compile_entry_refuse(c, "there is no API %.50s", r->api);
@@ -57,7 +58,8 @@ static int compile_declared(struct compile_context *c, void *value)
         compile_entry_engine(
             c, "", sink.backend.engine, sink.backend.topic, NULL);
     }
-    *(struct config_sink **)value = config_sink_new(&sink);
+    *compiled = config_sink_new(&sink);
+    (*compiled)->created_ms = r->created_s * 1000;
     return 0;
 }
 

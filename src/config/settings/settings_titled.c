@@ -272,8 +272,7 @@ static const struct settings_entry sink_entries[] = {
            "request has one event.", AGAIN),
     TEXT("since", since, "",
          "Start time of a new sink, such as 2026-01-31T12:00:00Z. If not set, "
-         "a sink defined in a file starts with all retained events, or with "
-         "those younger than its unconfirmed_after.",
+         "a new sink starts when it is added.",
          AGAIN),
 #define X(type, name, field, initial, least, most, sentence) \
     ENTRY(SETTINGS_##type, name, field, initial, least, most, NULL, \

@@ -163,6 +163,16 @@ int64_t cluster_clock_ahead_ms(const struct hub *hub)
     return ahead_ms;
 }
 
+uint64_t cluster_clock_spread_ms(const struct hub *hub)
+{
+    int64_t ahead_ms[HUB_LINKS_MAX] = {0};
+    size_t count = hub_clock_readings(hub, clock_now(), 0, ahead_ms);
+    int64_t last_ms = ahead_ms[count > 0 ? count - 1 : 0];
+
+    return (uint64_t)((last_ms > 0 ? last_ms : 0) -
+                      (ahead_ms[0] < 0 ? ahead_ms[0] : 0));
+}
+
 bool cluster_clock_tell(struct cluster_clock *c, const struct hub *hub)
 {
     if (c->told_wrong == hub_clock_is_wrong(hub)) {

@@ -40,6 +40,10 @@ bool cluster_clock_check(struct cluster_clock *c,
 /* How far the system's clock is ahead of the cluster's; below 0: behind. */
 int64_t cluster_clock_ahead_ms(const struct hub *hub);
 
+/* How far the fastest clock of this node and its peers is ahead of the slowest.
+ */
+uint64_t cluster_clock_spread_ms(const struct hub *hub);
+
 /* Log a change of hub_clock_is_wrong(), and return whether there was one. */
 bool cluster_clock_tell(struct cluster_clock *c, const struct hub *hub);
 

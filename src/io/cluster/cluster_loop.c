@@ -158,6 +158,9 @@ static void on_status_timer(uv_timer_t *timer)
     metrics_set(c->options.metrics,
                 cluster_clock_apart_ms,
                 (uint64_t)llabs(cluster_clock_ahead_ms(c->inlet.hub)));
+    metrics_set(c->options.metrics,
+                clock_spread_ms,
+                cluster_clock_spread_ms(c->inlet.hub));
     cluster_members_look(&c->members, c->inlet.hub, c->options.registry);
     cluster_strangers_count(
         c->inlet.hub, c->options.metrics, &c->strangers_told);

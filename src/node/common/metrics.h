@@ -471,8 +471,9 @@ struct metrics {
 #define X(name, kind, help) struct metrics_times name;
     METRICS_TIMES_MAP(X)
 #undef X
-    atomic_uint_least64_t log_since_ms;  /* see fitness.h: the log thread */
-    atomic_uint_least64_t file_since_ms; /* and any other */
+    atomic_uint_least64_t log_since_ms;    /* see fitness.h: the log thread */
+    atomic_uint_least64_t file_since_ms;   /* and any other */
+    atomic_uint_least64_t clock_spread_ms; /* see cluster_clock_spread_ms() */
 
     /* For fitness.h. */
     atomic_uint_least64_t full_since_ms;    /* the first of the failed writes */

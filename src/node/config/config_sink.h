@@ -14,8 +14,9 @@
 
 struct config_sink {
     atomic_uint refs;
-    bool added;    /* from sink/NAME/ */
-    uint64_t hash; /* hash_name() of the definition */
+    bool added;          /* from sink/NAME/ */
+    uint64_t hash;       /* hash_name() of the definition */
+    uint64_t created_ms; /* Unix time at which the catalog got it; 0: unknown */
     /* NULL, or why this release cannot read the stored definition. `options`
      * is then incomplete and unchecked, but has the name. */
     char *error;

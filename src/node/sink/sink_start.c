@@ -166,12 +166,38 @@ static bool has_sent_nothing(const struct sink_cursor *cursor)
     return cursor->delivered == 0 && vector_covers(&none, &cursor->at);
 }
 
+/* The events from before a sink was created. Each node's clock may have dated
+ * the sink or an event, so the result errs toward sending. An engine's times
+ * are those of its producers, so its records count from when they were stored.
+ */
+static int find_past(const struct shard *shard,
+                     uint64_t created_ms,
+                     struct vector *ret)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    uint64_t spread_ms = SHARD_METRIC(shard, clock_spread_ms);
+    uint64_t ms = created_ms - smaller(spread_ms, created_ms - 1);
+    uint64_t place = lookup->taken_before(lookup->context, ms);
+    struct vector stored;
+
+    (void)lookup->vector(lookup->context, ret);
+    vector_remove_partitions(ret);
+    vector_cap(ret, (ms << 16) - 1);
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &stored);
+    vector_merge(ret, &stored);
+    if (place > 0 && lookup->vector_at(lookup->context, place, &stored) != 0) {
+        return RC_IO;
+    }
+    vector_merge(ret, &stored);
+    return 0;
+}
+
 int sink_start_find(const struct sink_record *record,
-                    const struct sink_options *options,
-                    uint64_t defined_ms,
+                    const struct config_sink *config,
                     struct sink_cursor *ret_cursor,
                     struct replay_start *ret)
 {
+    const struct sink_options *options = &config->options;
     const struct shard *shard = record->shard;
     const struct shard_lookup *lookup = &shard->options.lookup;
     bool latest = sink_loop_keeps_values(shard->options.config, options);
@@ -181,6 +207,11 @@ int sink_start_find(const struct sink_record *record,
 
     if (!placed) {
         ret_cursor->at.count = 0;
+        placed = !latest && options->since == NULL && config->created_ms > 0;
+        if (placed &&
+            find_past(shard, config->created_ms, &ret_cursor->at) != 0) {
+            return RC_IO;
+        }
     }
     if (!latest) {
         ret_cursor->values = ret_cursor->sources = 0;
@@ -197,10 +228,6 @@ int sink_start_find(const struct sink_record *record,
     }
     if (!latest && sink_options_since(options, &request.count)) {
         request.kind = REPLAY_SINCE;
-    } else if (options->unconfirmed_after_ms > 0) {
-        request.kind = REPLAY_SINCE;
-        request.count =
-            defined_ms - smaller(defined_ms, options->unconfirmed_after_ms);
     }
     sink_options_patterns(options, patterns);
     if (replay_find(&shard->options,

@@ -9,16 +9,12 @@
 struct replay_start;
 struct sink_options;
 
-/* Without a cursor it begins with what the windows hold: that is the same on
- * every node that may come to begin it, which "now" would not be. Only such a
- * first start is `only_retained`. RC_IO.
- *
- * Nobody could confirm old events, so a sink with unconfirmed_after leaves out
- * those that were due before `defined_ms`, the Unix time at which this node
- * learned of the sink. */
+/* Without a cursor, a sink of the catalog begins at the second in which it was
+ * created, which is the same on every node that may run it. A sink of values,
+ * or one with `since`, begins within what the windows hold, and only such a
+ * first start is `only_retained`. RC_IO. */
 int sink_start_find(const struct sink_record *record,
-                    const struct sink_options *options,
-                    uint64_t defined_ms,
+                    const struct config_sink *config,
                     struct sink_cursor *ret_cursor,
                     struct replay_start *ret);
 

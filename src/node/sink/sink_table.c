@@ -36,7 +36,6 @@ struct sink {
     struct sink_record record;
     struct config_sink *config; /* a reference */
     bool defined;               /* still */
-    uint64_t defined_ms;        /* since this Unix time */
     bool names_presence;
     bool holds;
     bool partial;      /* and that was logged */
@@ -120,7 +119,6 @@ static void define(struct sinks *table,
     if (s == NULL) {
         s = map_add(&table->by_name, sizeof(*s), bytes_text(record->name));
         s->record = *record;
-        s->defined_ms = record->shard->now.wall_ms;
         s->yield.random = record->shard->options.node;
         list_push_back(&table->all, &s->entry);
     }
@@ -286,8 +284,7 @@ static void begin(struct sink *s)
     struct shard *shard = s->record.shard;
     struct why why;
 
-    s->work =
-        sink_work_new(&s->record, s->config, &s->attempts, s->defined_ms, &why);
+    s->work = sink_work_new(&s->record, s->config, &s->attempts, &why);
     if (s->work != NULL) {
         shard_tell(shard,
                    SHARD_SINK_BEGUN,

@@ -285,7 +285,6 @@ static struct sink_work *allocate(const struct sink_record *record,
 struct sink_work *sink_work_new(const struct sink_record *record,
                                 struct config_sink *config,
                                 struct sink_attempts *attempts,
-                                uint64_t defined_ms,
                                 struct why *why)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
@@ -303,14 +302,16 @@ struct sink_work *sink_work_new(const struct sink_record *record,
         return NULL;
     }
     sink_options_patterns(options, patterns);
-    if (sink_start_find(record, options, defined_ms, &cursor, &start) != 0) {
+    if (sink_start_find(record, config, &cursor, &start) != 0) {
         (void)why_set(why, RC_IO, "the log cannot be read");
         return NULL;
     }
     w = allocate(record, config, &cursor);
     w->sender.attempts = attempts;
     w->hold = sink_hold_new(&w->sender);
-    open_ledger(w, &cursor, start.position.only_retained);
+    open_ledger(w,
+                &cursor,
+                start.position.only_retained || !sink_record_placed(record));
     w->subscription = subscriber_add(
         w->client,
         NULL,

@@ -13,11 +13,10 @@ struct sink_work;
 
 /* Begin where the records say; `record` and `attempts` are borrowed, and the
  * work takes a reference to `config`. NULL: the definition or the log cannot be
- * read. `defined_ms` is for sink_start_find(). */
+ * read. */
 struct sink_work *sink_work_new(const struct sink_record *record,
                                 struct config_sink *config,
                                 struct sink_attempts *attempts,
-                                uint64_t defined_ms,
                                 struct why *why);
 void sink_work_free(struct sink_work *w); /* accepts NULL */
 

@@ -65,6 +65,11 @@ def sets_shards(text):
     return re.search(r"\bshards *=", str(text))
 
 
+def await_next_second():
+    """A sink of a file starts with the second in which it was added."""
+    time.sleep(1.1)
+
+
 def await_next_millisecond():
     """Nodes date actions in milliseconds, so two actions in the same one have
     no order. After a response, this gives the next action a later time."""
