@@ -202,6 +202,8 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane_file.h \
 	%D%/config/control_plane/plane_floors.c \
 	%D%/config/control_plane/plane_floors.h \
+	%D%/config/control_plane/plane_keys.c \
+	%D%/config/control_plane/plane_keys.h \
 	%D%/config/control_plane/plane_report.c \
 	%D%/config/control_plane/plane_report.h \
 	%D%/config/control_plane/plane_retention.c \
