@@ -371,9 +371,20 @@ static bool is_out_of_touch(const struct plane *p)
     return !p->ready || p->server.is_cut_off(p->server.context);
 }
 
-/* The same, but without the edits that would delete stored events. A window
- * applies to the peers too, whose events a member that is out of touch cannot
- * know. */
+static bool has_all_events(const struct plane *p)
+{
+    return p->members_file == NULL || p->has_caught_up ||
+           (p->ready && *p->server.has_all);
+}
+
+/* What follow_harmless() has decided holds until this changes. */
+static uint64_t hold_grounds(const struct plane *p)
+{
+    return p->catalog.sum + has_all_events(p);
+}
+
+/* As follow_file(), but without the edits that would delete stored events. A
+ * window applies to the peers too, whose events this node may lack. */
 static int follow_harmless(struct plane *p,
                            const struct settings *settings,
                            struct plane_reading *r,
@@ -388,7 +399,7 @@ static int follow_harmless(struct plane *p,
     if ((rc = follow_file(p, settings, r, why)) != 0) {
         return rc;
     }
-    if (p->members_file != NULL && is_out_of_touch(p)) {
+    if (!has_all_events(p)) {
         shared.log = NULL;
     }
     if (plane_retention_hold_sections(
@@ -452,9 +463,11 @@ static int take_file(struct plane *p,
         .members.cap = REGISTRY_VALUE_BYTES_MAX,
         .first = first};
     struct plane_work *w = &r.work;
+    uint64_t grounds;
     int rc;
 
     refresh(p);
+    grounds = hold_grounds(p);
     if (check_format(&p->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }
@@ -488,7 +501,7 @@ static int take_file(struct plane *p,
     w->tentative = tentative && !first && p->members_file != NULL;
     keep_file(w, first, buffer_view(&before), buffer_view(&r.members), &r.said);
     plane_retention_remember(p->registry, &r.log);
-    p->held_sum = is_out_of_touch(p) ? 0 : p->catalog.sum;
+    p->hold_grounds = grounds;
     p->file = next;
     p->node = w->node;
     p->validated = w->validated;
@@ -500,8 +513,7 @@ static int take_file(struct plane *p,
  * learned that the namespace is empty. */
 static bool may_release_hold(const struct plane *p)
 {
-    return p->node.log.is_held && p->held_sum != p->catalog.sum &&
-           !is_out_of_touch(p);
+    return p->node.log.is_held && p->hold_grounds != hold_grounds(p);
 }
 
 /* Merge the tentative and the held edits again, now with the peers' changes.
@@ -518,7 +530,7 @@ static void merge_again(struct plane *p, bool tentative)
     } else if (tentative || !may_release_hold(p)) {
         return;
     }
-    p->held_sum = p->catalog.sum;
+    p->hold_grounds = hold_grounds(p);
     if (take_file(p, p->file, SERVER_RELOAD_SAVED, tentative, &why) != 0) {
         logger_line(LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", why.text);
     }
@@ -540,7 +552,9 @@ static void settle(struct plane *p, bool at_start)
     }
     buffer_wipe(&p->unsettled);
     if (heard) {
+        p->has_caught_up = true;
         merge_again(p, false);
+        p->has_caught_up = false;
     }
     plane_report_overruled(p);
 }

@@ -43,8 +43,9 @@ struct plane {
      * gives way to the peers' changes, and is merged with them afterwards. */
     struct buffer unsettled; /* what the last such edit has stored */
     uint64_t cut_off_ms;     /* when the node was last cut off */
-    uint64_t held_sum; /* of the catalog, when the retention was held back */
-    bool has_written;  /* the catalog's latest change is this node's */
+    uint64_t hold_grounds;   /* when a shorter retention was last judged */
+    bool has_caught_up; /* with its peers, at this very moment of its start */
+    bool has_written;   /* the catalog's latest change is this node's */
 };
 
 void plane_init(struct plane *p, struct plane_source file);

@@ -333,6 +333,10 @@ void cluster_status_write(struct cluster_status *s,
     write_awaited(s, hub);
     end(s, hub_issuers(hub), states);
     pthread_mutex_unlock(&s->lock);
+
+    /* After a network cut, a peer is suspected long before its link closes. */
+    s->has_all = states[GOSSIP_SUSPECT] == 0 && hub_values_complete(hub) &&
+                 !hub_values_member_absent(hub);
 }
 
 void cluster_status_write_readiness(struct cluster_status *s,

@@ -27,6 +27,7 @@ struct cluster_status {
     size_t live_count; /* of members */
     _Atomic enum shard_readiness readiness;
     _Atomic bool has_peers; /* the cluster has other members */
+    _Atomic bool has_all; /* they all respond, and this node has their events */
 };
 
 struct cluster_members;

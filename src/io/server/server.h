@@ -49,6 +49,7 @@ enum server_reload {
 struct server_node {
     unsigned shard_count;
     bool (*is_cut_off)(void *context); /* it has peers, and reaches none */
+    const _Atomic bool *has_all;       /* in a cluster: see cluster_status.h */
     void *context;
 };
 

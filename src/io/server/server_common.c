@@ -283,7 +283,8 @@ static int open_catalog(struct server_common *c, struct why *why)
         c->log,
         c->shared.registry,
         c->token_secret,
-        (struct server_node){c->shard_count, server_common_is_cut_off, c},
+        (struct server_node){
+            c->shard_count, server_common_is_cut_off, &c->status.has_all, c},
         why);
 
     if (rc != 0) {
