@@ -235,6 +235,10 @@ int log_trim(struct log *log,
              size_t count_max,
              struct why *why);
 
+/* From now on, log_trim() also drops the expired events up to `place` while the
+ * log has room; 0: it does not. */
+void log_trim_sweep(struct log *log, uint64_t place);
+
 /* Who may send more events of its own: their origins are not forgotten. */
 struct log_nodes {
     const uint64_t *list; /* this node need not be among them */

@@ -115,7 +115,8 @@ struct log_expiry {
      */
     uint64_t spared_after;
     uint64_t next_place;
-    uint64_t next_bytes; /* appended after it */
+    uint64_t next_bytes;  /* appended after it */
+    uint64_t swept_until; /* see log_trim_sweep() */
 };
 
 /* The way round the base (log_latest.c). */

@@ -201,11 +201,11 @@ static int evict(struct log *log, struct step *step)
 }
 
 /* Let expired events go instead of the heaviest namespace's, if any may. */
-static void prefer_expired(struct log *log, struct log_evict *e)
+static void prefer_expired(struct log *log, struct log_evict *e, uint64_t last)
 {
     const struct log_expiry *x = &log->expiry;
     uint64_t from = index_window_marked(log->index, INDEX_TO_DROP, 0);
-    uint64_t until = x->spared_after + 1;
+    uint64_t until = last + 1;
 
     if (x->owed.linked_from != 0) {
         until = smaller(until, x->owed.linked_from);
@@ -213,6 +213,23 @@ static void prefer_expired(struct log *log, struct log_evict *e)
     until -= until % BLOCK_SET_PLACES;
     e->expired_until = from < until ? until : 0;
     e->heavy.from = from < until ? from : e->heavy.from;
+}
+
+static int sweep(struct log *log, struct step *step)
+{
+    struct log_evict *e = &step->evict;
+    int error;
+
+    prefer_expired(log, e, log->expiry.swept_until);
+    if (e->expired_until == 0 || step->small) {
+        return 0;
+    }
+    step->spared = true;
+    e->count_max = step->count_max;
+    e->bytes_max = STEP_BYTES;
+    error = log_evict(step->edit, e);
+    step->count = e->count;
+    return error;
 }
 
 static void begin(struct log *log, struct step *step)
@@ -229,7 +246,7 @@ static void begin(struct log *log, struct step *step)
     step->kept = 0;
     step->quota = log_budget_memory_quota(log);
     step->evict.heavy = index_share_heaviest(log->index, step->quota > 0);
-    prefer_expired(log, &step->evict);
+    prefer_expired(log, &step->evict, log->expiry.spared_after);
     step->evict.count = 0;
     step->evict.cap = (struct index_cap){0};
 }
@@ -256,6 +273,8 @@ static int choose(struct log_edit *edit, void *context)
     error = delete_heads(step);
     if (error == 0 && step->spared) {
         error = evict(log, step);
+    } else if (error == 0 && step->count == 0) {
+        error = sweep(log, step);
     }
     check(step->count <= step->count_max);
     if (error == 0 && step->count > 0) {
@@ -334,6 +353,15 @@ static int trim_step(struct log *log, struct step *step, struct why *why)
     }
     return error == 0 ? (int)count
                       : log_error_end(log, error, "cannot trim the log", why);
+}
+
+/* No slow reader is still waiting for events that are so old. */
+void log_trim_sweep(struct log *log, uint64_t place)
+{
+    struct log_expiry *x = &log->expiry;
+
+    x->swept_until = smaller(place, log->last_place);
+    x->spared_after = larger(x->spared_after, x->swept_until);
 }
 
 int log_trim(struct log *log,

@@ -473,6 +473,18 @@ static uint64_t find_retention(const struct config_snapshot *s,
                                                       : longest;
 }
 
+static uint64_t find_sweep(const struct config_snapshot *s)
+{
+    bool has_quota = false;
+
+    for (size_t i = 0; i < s->api_count; i++) {
+        has_quota |= s->apis[i].namespaces->has_quota;
+    }
+    return has_quota && s->retention_ms > s->log.default_age_ms
+               ? s->log.default_age_ms
+               : 0;
+}
+
 /* Fill `unserved` of a snapshot that has its APIs. */
 static void compile_unserved_list(struct config_snapshot *s,
                                   const struct catalog *catalog)
@@ -592,6 +604,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     compile_quotas_count(&result->snapshot, catalog);
     compile_unserved_list(&result->snapshot, catalog);
     result->snapshot.retention_ms = find_retention(&result->snapshot, catalog);
+    result->snapshot.sweep_ms = find_sweep(&result->snapshot);
     result->entry_error_count = result->snapshot.error_count;
     compile_sources_list(&result->snapshot, catalog);
     return &result->snapshot;

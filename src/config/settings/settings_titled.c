@@ -127,9 +127,9 @@ static const struct settings_entry namespace_entries[] = {
          "namespace on this node; 0 means no limit.", AGAIN),
     USER_LIMIT("", rules.user_limit, INHERITED, INHERITED, INHERITED),
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
-         "Disk quota of the namespace. Events count until the longest "
-         "retention of any namespace is over, and publishes above the quota "
-         "are refused; 0 means no limit. With "
+         "Disk quota of the namespace. Expired events count until "
+         "log.age_max, and publishes above the quota are refused; 0 means no "
+         "limit. With "
          "keep = latest, values count, and only new channels are refused.",
          AGAIN),
     NUMBER("channels_max", rules.channels_max, "0", 0, 1000000000,

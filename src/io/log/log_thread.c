@@ -73,7 +73,8 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
                                       .inbox = &t->inbox,
                                       .scrubber = t->options.scrubber,
                                       .metrics = options->metrics,
-                                      .age_max_ms = options->age_max_ms};
+                                      .age_max_ms = options->age_max_ms,
+                                      .sweep_ms = options->sweep_ms};
     t->crowd = (struct log_crowd){.log = options->log,
                                   .inbox = &t->inbox,
                                   .trim_before_ms = &t->trimmer.crowd_ms};

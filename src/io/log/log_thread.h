@@ -28,6 +28,7 @@ struct log_thread_options {
     struct metrics *metrics;
     uint64_t seed;       /* of hashes that clients must not foresee */
     uint64_t age_max_ms; /* of events in the window; 0: no limit */
+    uint64_t sweep_ms;   /* see config_snapshot.h */
     uint64_t quorum_timeout_ms;
     bool clustered; /* other nodes may have copies, see log_inbox_cluster() */
 };

@@ -90,6 +90,17 @@ static int hide_backlog(struct log_trimmer *t, struct why *why)
     return before_ms > 0 ? log_window_expire_all(t->log, before_ms, why) : 0;
 }
 
+static uint64_t swept_place(struct log_trimmer *t)
+{
+    uint64_t wall_ms = log_window_wall_ms(t->log);
+    uint64_t ms = t->sweep_ms + log_window_clock(t->log).downtime_ms;
+
+    return t->sweep_ms == 0 || log_trimmer_lacks_catalog(t)
+               ? 0
+               : log_window_taken_before(t->log,
+                                         wall_ms - smaller(wall_ms, ms));
+}
+
 /* A short downtime, or one that has expired nothing, needs no operator. */
 static void report_clock(struct log_trimmer *t)
 {
@@ -258,6 +269,7 @@ int log_trimmer_run(struct log_trimmer *t,
         give_up(t, why) == RC_IO) {
         return RC_IO;
     }
+    log_trim_sweep(t->log, swept_place(t));
     do {
         count =
             count_trimmed(t, log_trim(t->log, before_ms, TRIM_EVENTS_MAX, why));

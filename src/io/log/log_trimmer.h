@@ -17,6 +17,7 @@ struct log_trimmer {
     struct log_scrubber *scrubber;
     struct metrics *metrics;
     uint64_t age_max_ms; /* 0: no limit */
+    uint64_t sweep_ms;   /* see config_snapshot.h */
     uint64_t crowd_ms;   /* what is older goes, for the room of its origins */
     int64_t stepped_ms;  /* the steps of the clock that it has seen */
     bool hides;          /* it has logged that a downtime hides events */

@@ -464,6 +464,7 @@ static void change_windows(struct log_thread *t)
     }
     t->trimmer.backlog |= t->work.config->retention_ms < t->trimmer.age_max_ms;
     t->trimmer.age_max_ms = t->work.config->retention_ms;
+    t->trimmer.sweep_ms = t->work.config->sweep_ms;
 
     /* First, because only configured partitions give values. */
     log_sources_configure(t->options.log, t->work.config);

@@ -341,6 +341,7 @@ static struct log_thread *new_log_thread(struct server_common *common)
 
     options.log = common->log;
     options.age_max_ms = common->config->retention_ms;
+    options.sweep_ms = common->config->sweep_ms;
     options.scrubber = common->scrubber;
     options.progress = &common->progress;
     options.intake = &common->intake;

@@ -114,6 +114,10 @@ struct config_snapshot {
      * the longest retention of a namespace. */
     uint64_t retention_ms;
 
+    /* Quotas count expired events, so those must not wait for another
+     * namespace's longer retention. They then go at this age; 0: never. */
+    uint64_t sweep_ms;
+
     /* Of namespaces that are not served: first the undeclared ones, then those
      * that keep values and have an error. Without a window, the log would
      * delete their values. */

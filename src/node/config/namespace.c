@@ -24,6 +24,7 @@ static void gather(struct namespace_table *t,
                    const struct namespace_rules *rules)
 {
     t->presence |= rules->presence;
+    t->has_quota |= rules->log_bytes_max > 0 || rules->channels_max > 0;
     t->has_code |= rules->handler != NULL && rules->handler->code != NULL;
     t->copies = (unsigned)larger(t->copies, namespace_copies(rules));
     t->modes |= rules->publish_modes | rules->subscribe_modes;

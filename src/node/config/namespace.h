@@ -116,6 +116,7 @@ struct namespace_table {
     /* Summaries of all items. */
     bool presence;
     bool has_code;
+    bool has_quota;  /* log_bytes_max or channels_max */
     unsigned copies; /* the most that an event needs */
     unsigned modes;
     struct texts origins;
