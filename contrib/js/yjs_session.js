@@ -362,6 +362,7 @@ export class Session {
      * @param {unknown} value
      */
     async #publish(name, value) {
+        /** @type {object} The types of publish() do not list this option. */
         const options = {[USER]: this.#options.author()};
 
         if (this.#weir.state === 'closed') {

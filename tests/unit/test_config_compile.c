@@ -159,7 +159,9 @@ static void fill(struct catalog *c)
 
 static void bench_init(struct bench *b)
 {
-    *b = (struct bench){.node = {.auth = auth_rules_new(), .shard_count = 1}};
+    *b = (struct bench){.node = {.auth = auth_rules_new(),
+                                 .log.default_age_ms = 24 * 3600 * 1000,
+                                 .shard_count = 1}};
     fill(&b->catalog);
     b->config = config_compile(&b->catalog, &b->node, NULL);
     if (b->config->error_count > 0) {

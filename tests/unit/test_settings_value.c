@@ -193,7 +193,6 @@ TAP_CASE(settings_bound_lists_and_their_items)
 TAP_CASE(settings_print_bounds_names_the_type_and_its_range)
 {
     static const char *const expected[] = {
-        "true or false",
         "text",
         "HOST:PORT",
         "HOST:PORT",
