@@ -496,7 +496,8 @@ static void derive_limits(const struct settings *s, struct config_node *node)
         uint64_t records = node->log_bytes_max / 2 / nodes;
 
         user->history_bytes =
-            smaller(records / 4, s->server.log.index_bytes_max / nodes);
+            smaller(smaller(records / 4, s->server.log.index_bytes_max / nodes),
+                    NAMESPACE_QUOTA_MAX - 1);
         user->bytes_per_day =
             on ? smaller(records / 20 / 2, NAMESPACE_QUOTA_MAX - 1) : 0;
     }

@@ -301,9 +301,9 @@ static const struct settings_entry node_entries[] = {
     USER_LIMIT("limits.", user_limit,
                "Namespaces inherit this section. 0 means no limit.",
                "If events is set, 0 means 10K for each, and at least 1M.",
-               "0 means a default that keeps one user's history in all "
-               "namespaces to a quarter of the log: 64M on a single node with "
-               "the default log, or 12.8M if events is set."),
+               "0 means a default that follows from the log: 128M on a single "
+               "node, or 12.8M if events is set. It gets stricter once the "
+               "log is a quarter full."),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
          "Allow WebSocket compression (permessage-deflate). Messages that "
          "inflate to more than 8 times their size share 8 MB/s in each shard."),

@@ -187,14 +187,28 @@ static void add_user(struct shard *shard,
     (void)warn_if_near(shard, auth->grant, problem, *cost);
 }
 
-/* As in add_user(), a debt does not outlast the limit that caused it. The
- * default quota is one for all namespaces, so their number does not matter. */
-struct limiter_cost limit_quota(const struct authorization *auth)
+static bool log_is_crowded(const struct shard *shard)
 {
-    uint64_t max = auth->rules->user_limit.bytes_per_day;
-    uint64_t key[] = {auth->grant->user, auth->rules->name, max};
-    size_t len = auth->rules->default_quota ? sizeof(key[0]) : sizeof(key);
-    uint64_t whose = hash_checksum(bytes_of(key, len));
+    return SHARD_METRIC(shard, log_window_bytes) >
+               SHARD_METRIC(shard, log_window_bytes_fit) / 4 ||
+           SHARD_METRIC(shard, log_index_bytes) >
+               SHARD_METRIC(shard, log_index_bytes_max) / 4;
+}
+
+/* As in add_user(), a debt does not outlast the limit that caused it. In a
+ * crowded log, the default quota is one for all namespaces, so their number
+ * does not matter. Until then, nobody's history is at risk. */
+struct limiter_cost limit_quota(const struct shard *shard,
+                                const struct authorization *auth)
+{
+    const struct namespace_rules *rules = auth->rules;
+    bool shared = rules->crowded_quota > 0 && has_user_limit(auth) &&
+                  log_is_crowded(shard);
+    uint64_t max =
+        shared ? rules->crowded_quota : rules->user_limit.bytes_per_day;
+    uint64_t key[] = {auth->grant->user, rules->name, max};
+    uint64_t whose =
+        hash_checksum(bytes_of(key, shared ? sizeof(key[0]) : sizeof(key)));
 
     return (struct limiter_cost){
         .whose = whose, .per_s = has_user_limit(auth) ? max : 0, .daily = true};
@@ -211,8 +225,8 @@ static INLINE_NEVER bool exceeds_quota(struct shard *shard,
                                        uint64_t bytes)
 {
     const struct shard_options *o = &shard->options;
-    struct limiter_cost cost = limit_quota(auth);
-    uint64_t most = auth->rules->default_quota ? UINT64_MAX : cost.per_s;
+    struct limiter_cost cost = limit_quota(shard, auth);
+    uint64_t most = auth->rules->crowded_quota > 0 ? UINT64_MAX : cost.per_s;
     const struct bytes *keys;
     struct user_keys room;
     struct vector_entry name;

@@ -39,6 +39,7 @@
 
 struct authorization;
 struct client;
+struct shard;
 struct grant;
 struct pending_request;
 
@@ -52,7 +53,8 @@ enum problem limit_publish(struct client *client,
 /* The publisher's daily quota, without an amount; `per_s` is 0 if none binds
  * it. limit_publish() only looks at the quota, and publish_accept_queue()
  * charges it for what is stored. */
-struct limiter_cost limit_quota(const struct authorization *auth);
+struct limiter_cost limit_quota(const struct shard *shard,
+                                const struct authorization *auth);
 
 /* Whether the same goes through when it has waited a moment. */
 bool limit_is_rate(enum problem problem);

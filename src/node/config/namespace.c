@@ -106,7 +106,7 @@ static uint64_t default_quota(const struct namespace_rules *rules,
         channel_name_api(rules->window.name_space).len > 0) {
         return 0;
     }
-    return smaller(larger(quota, QUOTA_MIN), NAMESPACE_QUOTA_MAX - 1);
+    return larger(quota, QUOTA_MIN);
 }
 
 /* The catalog omits zeros, so 0 means that a limit is not set. Events without
@@ -130,8 +130,10 @@ void namespace_inherit_limit(struct namespace_rules *rules,
     if (own->bytes_per_day == 0 && rules->history) {
         uint64_t quota = default_quota(rules, all->history_bytes);
 
-        rules->default_quota = quota > 0;
-        own->bytes_per_day = limiter_stricter(all->bytes_per_day, quota);
+        own->bytes_per_day = all->bytes_per_day > 0 || quota == 0
+                                 ? all->bytes_per_day
+                                 : all->history_bytes;
+        rules->crowded_quota = smaller(own->bytes_per_day, quota);
     }
     if (own->bytes_per_day == NAMESPACE_QUOTA_MAX) {
         own->bytes_per_day = 0;

@@ -78,7 +78,6 @@ struct namespace_rules {
     uint64_t update_interval_ms; /* the least of a reader of values; 0: none */
     bool presence;
     bool inherits_limit;    /* it sets no part of user_limit itself */
-    bool default_quota;     /* one allowance serves all such namespaces */
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */
     uint64_t presence_grace_ms;
@@ -94,6 +93,7 @@ struct namespace_rules {
     struct texts origins; /* not given: the API's */
     struct limiter_rates rates;
     struct namespace_user_limit user_limit;
+    uint64_t crowded_quota; /* replaces a default bytes_per_day; 0: none does */
     uint64_t log_bytes_max; /* 0: no limit, as with the next */
     uint64_t channels_max;
     uint16_t metrics_slot;    /* see namespace_metrics.h */

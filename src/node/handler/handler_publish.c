@@ -400,7 +400,7 @@ static inline enum problem submit(struct client *client,
     p->taken_ms = shard->now.mono_ms;
     p->client_id = client->id;
     if (rules->user_limit.bytes_per_day > 0) {
-        p->quota = limit_quota(auth);
+        p->quota = limit_quota(shard, auth);
     }
     p->user = client->user;
     if (client->windowed && msg->chain != 0) {
