@@ -26,6 +26,7 @@ enum phase {
 struct http_request {
     struct http_request_limits limits;
     llhttp_t parser;
+    llhttp_t scanner; /* for http_request_scan() */
     enum phase phase;
     int status;
     const char *reason;
@@ -373,6 +374,21 @@ enum http_request_event http_request_receive(struct http_request *r,
     in = bytes_from(in, *ret_consumed);
     return r->phase == PHASE_LENGTH ? receive_length(r, in, ret_consumed)
                                     : receive_chunks(r, in, ret_consumed);
+}
+
+/* llhttp's state is plain data, so a copy continues where the parser is. */
+bool http_request_scan(struct http_request *r, bool first, struct bytes *in)
+{
+    static const llhttp_settings_t settings = {
+        .on_message_complete = http_head_on_end,
+    };
+
+    check(r->phase == PHASE_CHUNKS);
+    if (first) {
+        r->scanner = r->parser;
+        r->scanner.settings = (void *)(uintptr_t)&settings;
+    }
+    return http_head_execute(&r->scanner, in) == HPE_PAUSED;
 }
 
 int http_request_status(const struct http_request *r)

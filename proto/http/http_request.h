@@ -80,6 +80,12 @@ enum http_request_event http_request_receive(struct http_request *r,
                                              struct bytes in,
                                              size_t *ret_consumed);
 
+/* Look for the end of a chunked body in bytes that will be consumed later. `in`
+ * follows the consumed bytes if it is the `first`, and otherwise the scanned
+ * ones. True: the body ends in it, and `in` is shortened to that end. Only
+ * http_request_receive() reports malformed framing. */
+bool http_request_scan(struct http_request *r, bool first, struct bytes *in);
+
 /* Forget the request that was ready and expect another. */
 void http_request_next(struct http_request *r);
 
