@@ -115,6 +115,14 @@ paths:
               schema:
                 type: string
                 description: A `PublishResult` or `Errors` for each line.
+        '409':
+          description: The node stopped reading an NDJSON body, of which it may
+            have published a part.
+          content:
+            application/x-ndjson:
+              schema:
+                type: string
+                description: The results so far, and `Errors` with the cause.
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
     get:

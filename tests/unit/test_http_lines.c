@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* NDJSON requests: clients that do not read while they send, and end=true. */
+#include "base/larger.h"
 #include "tests/lib/shard_talk.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define DUPLEX "Weir-Duplex: true\r\n"
 #define EXPECT "Expect: 100-continue\r\n"
@@ -333,6 +335,116 @@ HTTP_CASE(a_body_that_ends_early_gets_its_results_and_an_error)
     shard_peer_end(p, false);
     tap_equal(count_of(read_all(p), "body is incomplete"), 1);
     tap_equal(w->log_count, 2);
+}
+
+static void expect_status(struct bytes got, const char *status)
+{
+    tap_equal_text(bytes_of(got.data, smaller(got.len, strlen(status))),
+                   status);
+}
+
+SHARD_CASE_IN(small_world(), a_request_that_the_node_ends_has_an_error_status)
+{
+    static const char *const rests[] = {"", "1\r\n2\r\n", "zz\r\n"};
+
+    for (size_t i = 0; i < sizeof(rests) / sizeof(*rests); i++) {
+        struct shard_peer *p = shard_world_connect(w);
+        struct bytes got;
+
+        begin(p, "", CHUNKED);
+        shard_peer_send(p, "2\r\n1\n\r\n");
+        shard_peer_send(p, rests[i]);
+        pass(w, w->options.limits.idle_timeout_ms + 100);
+        got = shard_peer_take(p);
+        expect_status(got, "HTTP/1.1 409");
+        tap_equal(count_of(got, "\"identifier\""), 1);
+        tap_equal(count_of(got, "stopped reading"), 1);
+    }
+}
+
+SHARD_CASE(a_failing_log_ends_only_a_feed_that_sees_no_results)
+{
+    struct shard_peer *blind = shard_world_connect(w);
+    struct shard_peer *duplex = shard_world_connect(w);
+    struct shard_peer *sized = shard_world_connect(w);
+    struct bytes got;
+
+    begin(blind, "", CHUNKED);
+    begin(duplex, DUPLEX, CHUNKED);
+    begin(sized, "", 4);
+    shard_peer_send(blind, "4\r\n{\n1\n\r\n");
+    pass(w, 100);
+    tap_equal(blind->got.len, 0);
+    w->log_refuses = true;
+    shard_peer_send(blind, "2\r\n2\n\r\n");
+    shard_peer_send(duplex, "2\r\n2\n\r\n");
+    shard_peer_send(sized, "2\n");
+    pass(w, 100);
+    got = shard_peer_take(blind);
+    expect_status(got, "HTTP/1.1 409");
+    tap_equal(count_of(got, "the next ones would be too"), 1);
+    w->log_refuses = false;
+    shard_peer_send(duplex, "2\r\n3\n\r\n");
+    shard_peer_send(sized, "3\n");
+    pass(w, 100);
+    tap_equal(w->log_count, 3);
+}
+
+/* The first chunk looks like the end of a body. */
+static void begin_slow_chunks(struct shard_peer *p)
+{
+    begin(p, "", CHUNKED);
+    shard_peer_send(p, "7d0\r\n");
+    for (int i = 0; i < 1000; i++) {
+        shard_peer_send(p, "1\n");
+    }
+    shard_peer_send(p, "\r\n3\r\n0\r\n\r\n");
+    while (shard_world_turn(p->world)) {
+    }
+    shard_world_commit(p->world);
+    shard_world_turn(p->world);
+    tap_equal(p->got.len, 0);
+}
+
+HTTP_CASE(the_end_of_a_chunked_body_is_read_ahead)
+{
+    struct bytes got;
+
+    w->read_bytes_max = 7;
+    begin_slow_chunks(p);
+    shard_peer_send(p, "0;a=b\r\nA: b\r\n\r\n" HEALTH);
+    while (shard_world_turn(w)) {
+    }
+    tap_check(w->log_count < 1000 && p->got.len > 0);
+    pass(w, 500);
+    got = shard_peer_take(p);
+    tap_equal(count_of(got, "\"identifier\""), 1001);
+    tap_equal(count_of(got, "200 OK"), 2);
+}
+
+HTTP_CASE(lines_that_were_read_ahead_outlast_their_sender)
+{
+    begin_slow_chunks(p);
+    shard_peer_end(p, false);
+    tap_equal(count_of(read_all(p), "body is incomplete"), 1);
+    tap_equal(w->log_count, 1001);
+}
+
+SHARD_CASE_IN(small_world(), a_chunked_body_is_read_ahead_within_the_bound)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    w->read_bytes_max = 1000;
+    begin(p, "", CHUNKED);
+    for (int i = 0; i < 3000; i++) {
+        shard_peer_send(p, "2\r\n1\n\r\n");
+    }
+    shard_peer_send(p, "0\r\n\r\n");
+    while (shard_world_turn(w)) {
+    }
+    tap_check(p->sent.len > 10000);
+    expect_status(read_all(p), "HTTP/1.1 200");
+    tap_equal(w->log_count, 3000);
 }
 
 #define ENDING "&end=true"

@@ -29,6 +29,7 @@
 #include <string.h>
 
 #define REASON_CREDENTIAL "the credential was refused"
+#define REASON_REFUSAL "a line was refused, and the next ones would be too"
 #define REASON_UNREAD "too many results are unread"
 #define ADVICE_DUPLEX                                                       \
     ". Results follow the body, unless the request has Weir-Duplex: true, " \
@@ -44,6 +45,7 @@ struct lines_errand {
     bool busy;                   /* a whole line waits for room */
     bool ended;                  /* no more is parsed */
     bool complete;               /* the response's end is in the output */
+    enum problem refusal;        /* of a line, if it ends the request */
     uint64_t retry_ms;           /* when to continue; MOMENT_NEVER */
     struct line_request request;
     struct line_response response;
@@ -108,6 +110,23 @@ static bool must_wait(enum problem problem)
            limit_is_rate(problem);
 }
 
+/* A refusal that is not about the line itself will hit the next lines too. Only
+ * the end of the request can tell that to a sender that sees no results. */
+static void note_refusal(struct lines_errand *e, enum problem problem)
+{
+    bool of_channel =
+        problem == PROBLEM_FORBIDDEN || problem == PROBLEM_ACCESS_DENIED ||
+        problem == PROBLEM_NAMESPACE_UNKNOWN || problem == PROBLEM_READ_ONLY ||
+        problem == PROBLEM_WRONG_CELL;
+
+    if (line_request_is_blind_feed(&e->request) &&
+        (problem_status(problem) >= 429 ||
+         problem == PROBLEM_LIMIT_USER_QUOTA ||
+         (of_channel && e->channel.len > 0))) {
+        e->refusal = problem;
+    }
+}
+
 /* Give a line a slot, unless it is empty. With a problem it has none: it must
  * wait, or its credential was refused before the end of the body. */
 static enum problem offer(struct client *c,
@@ -145,6 +164,7 @@ static enum problem offer(struct client *c,
                           problem,
                           problem == PROBLEM_OPTION ? &result.words : NULL);
         e->end.failed = true;
+        note_refusal(e, problem);
     }
     shard_count(c->shard, publishes, 1);
     return PROBLEM_NONE;
@@ -178,6 +198,7 @@ static void cut(struct client *c, enum problem problem, const char *reason)
                        "The server stopped reading: %s",
                        limited ? problem_message_http(problem) : reason);
         answer_http_error(line_slots_add(&e->slots, 0), problem, &words);
+        e->response.status = LINE_RESPONSE_STATUS_CUT;
         e->busy = false;
         line_request_discard(&e->request, c->shard->now);
         end_reading(c);
@@ -245,6 +266,10 @@ static void flush(struct client *c, struct moment now)
     uint64_t due_ms;
 
     line_slots_send(&e->slots, &e->response, c);
+    if (e->refusal != PROBLEM_NONE && !e->ended) {
+        cut(c, e->refusal, REASON_REFUSAL);
+        line_slots_send(&e->slots, &e->response, c);
+    }
     /* A proxy could lose lines if the response started to make room. */
     if (!e->request.duplex && e->request.unread > 0 && !e->ended &&
         is_full(c)) {
@@ -315,8 +340,8 @@ static bool takes_lines(const struct client *c)
 {
     const struct lines_errand *e = errand_of(c);
 
-    return !e->ended && !e->busy && line_slots_have_room(&e->slots) &&
-           !is_full(c);
+    return !e->ended && !e->busy && e->refusal == PROBLEM_NONE &&
+           line_slots_have_room(&e->slots) && !is_full(c);
 }
 
 /* The sender's timeouts do not run while it waits for the node. */
@@ -352,7 +377,7 @@ static size_t receive(struct client *c, struct moment now, struct bytes in)
             c->state = CLIENT_HTTP_WAITING;
         }
     } else if (!e->response.started && is_within(c, 1)) {
-        used += line_request_read_ahead(r, bytes_from(in, used));
+        used += line_request_read_ahead(r, c->request, bytes_from(in, used));
     }
     client_read_again(c);
     flush(c, now);
@@ -373,6 +398,12 @@ static void resume(struct client *c, struct moment now)
     if (line_request_ahead(&e->request).len > 0 && takes_lines(c)) {
         e->retry_ms = now.mono_ms + 1;
     }
+    /* The lines that were read ahead are published first. */
+    if (c->peer_done && e->request.unread > 0 && !e->busy &&
+        (e->ended || line_request_ahead(&e->request).len == 0)) {
+        line_request_end(&e->request);
+        cut(c, PROBLEM_MESSAGE_MALFORMED, "the request body is incomplete");
+    }
     flush(c, now);
 }
 
@@ -391,6 +422,7 @@ static void answer(struct client *c,
                         publish,
                         number + 1 == e->slots.added_count,
                         line_slots_result(&e->slots, number));
+        note_refusal(e, publish->problem);
         flush(c, now);
     }
 }
@@ -440,14 +472,8 @@ static bool stalled(struct client *c, struct moment now)
 
 static void input_ended(struct client *c, struct moment now)
 {
-    struct lines_errand *e = errand_of(c);
-
     c->keep_alive = false;
-    if (e->request.unread > 0) {
-        line_request_end(&e->request);
-        cut(c, PROBLEM_MESSAGE_MALFORMED, "the request body is incomplete");
-    }
-    flush(c, now);
+    resume(c, now);
 }
 
 static void timeout(struct client *c, struct moment now)

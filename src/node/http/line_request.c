@@ -79,12 +79,20 @@ void line_request_end(struct line_request *r)
     r->unread = 0;
 }
 
-size_t line_request_read_ahead(struct line_request *r, struct bytes in)
+size_t line_request_read_ahead(struct line_request *r,
+                               struct http_request *request,
+                               struct bytes in)
 {
-    if (r->unread > r->ahead.cap - r->ahead.len) {
+    size_t room = r->ahead.cap - r->ahead.len;
+
+    in.len = smaller(in.len, smaller(r->unread, room));
+    if (in.len == 0 || (r->unread != CHUNKED && r->unread > room)) {
         return 0;
     }
-    in.len = smaller(in.len, r->unread);
+    if (r->unread == CHUNKED &&
+        http_request_scan(request, r->ahead.len == 0, &in)) {
+        r->unread = in.len;
+    }
     buffer_append(&r->ahead, in);
     line_request_count(r, in.len);
     return in.len;
@@ -143,6 +151,11 @@ bool line_request_take_progress(struct line_request *r)
 bool line_request_takes_response(const struct line_request *r)
 {
     return !r->holds_response || r->unread == 0;
+}
+
+bool line_request_is_blind_feed(const struct line_request *r)
+{
+    return !r->duplex && r->unread == CHUNKED;
 }
 
 /* A chunked body may never end, and its sender may notice only the close. */

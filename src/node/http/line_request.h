@@ -6,9 +6,9 @@
  * Traefik and Caddy then drop lines from it without a trace. A request does not
  * show whether it has passed such a proxy, and a pause does not show whether
  * its sender waits for results or is only slow. So the response starts when the
- * body has arrived or the node has given up on it. To make that soon, the last
- * limits.body_bytes_max of a body of known length may be read ahead of the
- * parser.
+ * body has arrived or the node has given up on it. To make that soon, up to
+ * limits.body_bytes_max may be read ahead of the parser: the last part of a
+ * body of known length, or any part of a chunked one.
  *
  * Only a sender that vouches for its path with Weir-Duplex gets the response
  * earlier. `Expect: 100-continue` is no such promise: curl adds it by itself,
@@ -55,9 +55,11 @@ void line_request_count(struct line_request *r, size_t bytes);
 /* No more of the body will arrive. */
 void line_request_end(struct line_request *r);
 
-/* Keep and count the bytes of the body in `in`, if all the rest of it fits.
- * Returns how many were kept. */
-size_t line_request_read_ahead(struct line_request *r, struct bytes in);
+/* Keep and count the bytes of the body in `in`, unless the rest of it is known
+ * not to fit. Returns how many were kept. */
+size_t line_request_read_ahead(struct line_request *r,
+                               struct http_request *request,
+                               struct bytes in);
 
 /* The kept bytes. Add those that were parsed to `ahead_used`, and trim. */
 struct bytes line_request_ahead(const struct line_request *r);
@@ -74,6 +76,9 @@ bool line_request_look(struct line_request *r, struct moment now, bool delayed);
 bool line_request_take_progress(struct line_request *r);
 
 bool line_request_takes_response(const struct line_request *r);
+
+/* Whether the body may never end, and its sender sees no result until then. */
+bool line_request_is_blind_feed(const struct line_request *r);
 
 /* Once the response is complete. `drained`: the socket has taken all of it. */
 bool line_request_may_close(const struct line_request *r, bool drained);

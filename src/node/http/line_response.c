@@ -13,6 +13,7 @@
 
 void line_response_init(struct line_response *r)
 {
+    r->status = 200;
     r->started = false;
     line_queue_init(&r->queue);
     buffer_init(&r->chunk, LINE_QUEUE_LINE_BYTES_MAX + FRAMING_BYTES_MAX);
@@ -34,7 +35,7 @@ void line_response_start(struct line_response *r,
         return;
     }
     r->started = true;
-    out = http_answer_begin(c, now, 200, "no-store, no-transform");
+    out = http_answer_begin(c, now, r->status, "no-store, no-transform");
     http_reply_field(out, "content-type", bytes_text(LINE_RESPONSE_TYPE));
     http_reply_field(out, "x-accel-buffering", bytes_text("no"));
     if (!http_request_1_0(c->request)) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The response to an NDJSON request: status 200 and one line for each result.
+/* The response to an NDJSON request: a status and one line for each result.
  *
  * Lines wait here until the response has started, and while the client's send
  * buffer is full. That buffer never exceeds limits.send_buffer_max, so the node
@@ -14,7 +14,14 @@ struct client;
 
 #define LINE_RESPONSE_TYPE "application/x-ndjson"
 
+/* The node has given up on the body. The cause's own status would be wrong:
+ * after 408, 429 or a 5xx, curl and proxies repeat the request, and so do some
+ * clients after 401. They would store lines twice, or continue a pipe behind
+ * the lost lines and report a success. */
+#define LINE_RESPONSE_STATUS_CUT 409
+
 struct line_response {
+    int status; /* it has no effect once the response has started */
     bool started;
     struct line_queue queue;
     struct buffer chunk; /* the part of one line that found no room */
