@@ -115,7 +115,7 @@ groups:
 
       - alert: WeirRetentionHeld
         expr: weir_retention_held == 1
-        for: 5m
+        for: 30s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}'s file would delete stored events"
