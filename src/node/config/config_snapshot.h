@@ -86,8 +86,8 @@ struct config_log {
 };
 
 #define CONFIG_SNAPSHOT_CONFIRM                                               \
-    "confirm it on that node with 'systemctl reload weir' or 'weir reload', " \
-    "or with 'weir-start reload' in its container"
+    "confirm it on that node with 'systemctl reload weir', 'weir reload' or " \
+    "SIGHUP, or with 'weir-start reload' in its container"
 
 struct config_snapshot {
     atomic_uint refs;
