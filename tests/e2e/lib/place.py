@@ -28,6 +28,7 @@ class Place:
 
     def __init__(self, node=None):
         self.path = directory()
+        self.processes = {}  # of running(), by the name of the example
         self.data = node.path if node else self.path / "data"
         self.ports = {"0": 0}
         self.environment = {
@@ -108,6 +109,7 @@ class Place:
         """The output of a command that does not end by itself."""
         line = self.local(" ".join(["exec", example.text.strip(), *more]))
         with self.start("sh", "-c", line, stdout=subprocess.PIPE) as process:
+            self.processes[example.name] = process
             out = Output(process.stdout)
             if example.output is not None:
                 self.await_output(out, example.output)
