@@ -181,12 +181,18 @@ static enum problem offer_held(struct client *c)
     return problem;
 }
 
+static bool is_repeatable(const struct client *c)
+{
+    return http_request_field(c->request, "idempotency-key").len > 0;
+}
+
 /* The rest is dropped, and a last line says why. */
 static void cut(struct client *c, enum problem problem, const char *reason)
 {
     struct lines_errand *e = errand_of(c);
     struct problem_words words = {0};
     bool limited = problem == PROBLEM_LIMIT_USER_CONNECTIONS;
+    bool of_node = problem == PROBLEM_BUSY || problem_status(problem) >= 500;
 
     c->keep_alive = false;
     if (!e->ended || e->busy) {
@@ -198,7 +204,9 @@ static void cut(struct client *c, enum problem problem, const char *reason)
                        "The server stopped reading: %s",
                        limited ? problem_message_http(problem) : reason);
         answer_http_error(line_slots_add(&e->slots, 0), problem, &words);
-        e->response.status = LINE_RESPONSE_STATUS_CUT;
+        e->response.status = of_node && is_repeatable(c)
+                                 ? LINE_RESPONSE_STATUS_REPEAT
+                                 : LINE_RESPONSE_STATUS_CUT;
         e->busy = false;
         line_request_discard(&e->request, c->shard->now);
         end_reading(c);
@@ -218,7 +226,7 @@ static enum problem advance(struct client *c, struct bytes text)
         if ((problem = offer(c, text, mark)) == PROBLEM_NONE) {
             line_end_sent(&e->end, mark);
         }
-    } else if (http_request_field(c->request, "idempotency-key").len > 0) {
+    } else if (is_repeatable(c)) {
         /* The last line may be stored already, so a null carries the mark. */
         problem = offer(c, text, LINE_EARLIER);
     } else if (plain_text_trim(text).len > 0 &&

@@ -20,6 +20,11 @@ struct client;
  * the lost lines and report a success. */
 #define LINE_RESPONSE_STATUS_CUT 409
 
+/* The same, if the cause lies with the node and the sender has declared with
+ * Idempotency-Key that it can repeat the body. Retry loops give up at a 4xx, so
+ * every restart of a node would otherwise truncate their streams. */
+#define LINE_RESPONSE_STATUS_REPEAT 503
+
 struct line_response {
     int status; /* it has no effect once the response has started */
     bool started;
