@@ -230,9 +230,15 @@ bool excuse_caution_at(const struct check *c, unsigned nodes)
         }
     }
     for (size_t i = 0; i < world->count; i++) {
-        const struct vector *low = &world->nodes[i].disk.low;
+        const struct disk *d = &world->nodes[i].disk;
+        const struct vector *low = &d->low;
 
         /* A source's records are not among the check's events. */
+        for (size_t k = 0; (nodes >> i & 1) != 0 && k < d->break_count; k++) {
+            if (event_is_engine(d->breaks[k].until)) {
+                concerned |= damagers_of(d->breaks[k].origin);
+            }
+        }
         for (size_t k = 0; (nodes >> i & 1) != 0 && k < low->count; k++) {
             if (event_is_engine(low->entries[k].sequence)) {
                 concerned |= damagers_of(low->entries[k].origin);
