@@ -1807,6 +1807,9 @@ function lostType(value) {
     if (typeof value.then === 'function') {
         return 'Promise';
     }
+    if (type === 'Error' && Object.keys(value).includes('message')) {
+        return undefined; // its author has made it fit for JSON
+    }
     return type !== 'Object' && !BOXED.test(type) &&
         (ArrayBuffer.isView(value) || OPAQUE.test(type) ||
             Object.keys(value).length === 0) ? type : undefined;

@@ -88,6 +88,15 @@ const options = ({using, listen, arrived}) => ({
             same((await weir.history(channel)).events, []);
         });
     },
+    async 'an error is published if JSON keeps its message'(node) {
+        const channel = '/default/errors';
+        const members = {code: 1, message: 'declined'};
+
+        await using(node, {}, async (weir) => {
+            await weir.publish(channel, Object.assign(new Error(), members));
+            same((await weir.history(channel)).events[0].event, members);
+        });
+    },
     async 'a value with a faithful JSON form is published'(node) {
         const channel = '/default/faithful';
 
