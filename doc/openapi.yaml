@@ -117,7 +117,7 @@ paths:
                 description: A `PublishResult` or `Errors` for each line.
         '409':
           description: The node stopped reading an NDJSON body, of which it may
-            have published a part. With `Idempotency-Key`, the status is 503 if
+            have published a part. With `Idempotency-Key`, the status is 507 if
             the cause lies with the node.
           content:
             application/x-ndjson:

@@ -382,7 +382,7 @@ SHARD_CASE(a_failing_log_ends_only_a_feed_that_sees_no_results)
     pass(w, 100);
     got = shard_peer_take(blind);
     expect_status(got, "HTTP/1.1 409");
-    tap_equal(count_of(got, "the next ones would be too"), 1);
+    tap_equal(count_of(got, "the next ones could be too"), 1);
     w->log_refuses = false;
     shard_peer_send(duplex, "2\r\n3\n\r\n");
     shard_peer_send(sized, "3\n");

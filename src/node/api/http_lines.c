@@ -29,7 +29,7 @@
 #include <string.h>
 
 #define REASON_CREDENTIAL "the credential was refused"
-#define REASON_REFUSAL "a line was refused, and the next ones would be too"
+#define REASON_REFUSAL "a line was refused, and the next ones could be too"
 #define REASON_UNREAD "too many results are unread"
 #define ADVICE_DUPLEX                                                       \
     ". Results follow the body, unless the request has Weir-Duplex: true, " \

@@ -38,9 +38,6 @@ void line_response_start(struct line_response *r,
     out = http_answer_begin(c, now, r->status, "no-store, no-transform");
     http_reply_field(out, "content-type", bytes_text(LINE_RESPONSE_TYPE));
     http_reply_field(out, "x-accel-buffering", bytes_text("no"));
-    if (r->status == LINE_RESPONSE_STATUS_REPEAT) {
-        http_reply_field(out, "retry-after", bytes_text("1"));
-    }
     if (!http_request_1_0(c->request)) {
         http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
     }

@@ -21,9 +21,10 @@ struct client;
 #define LINE_RESPONSE_STATUS_CUT 409
 
 /* The same, if the cause lies with the node and the sender has declared with
- * Idempotency-Key that it can repeat the body. Retry loops give up at a 4xx, so
- * every restart of a node would otherwise truncate their streams. */
-#define LINE_RESPONSE_STATUS_REPEAT 503
+ * Idempotency-Key that a repetition is safe. Retry loops give up at a 4xx, so
+ * every restart of a node would otherwise truncate their streams. It is a 5xx
+ * that curl --retry leaves alone, because curl cannot rewind a pipe. */
+#define LINE_RESPONSE_STATUS_REPEAT 507
 
 struct line_response {
     int status; /* it has no effect once the response has started */
