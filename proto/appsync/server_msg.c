@@ -255,6 +255,7 @@ static const struct json_member message_members[] = {
     {"event", read_string, offsetof(struct server_msg, event)},
     {"events", read_events, offsetof(struct server_msg, events)},
     {"empty", read_flag, offsetof(struct server_msg, empty)},
+    {"filter", read_flag, offsetof(struct server_msg, filtered)},
     {"isolated", read_flag, offsetof(struct server_msg, isolated)},
     {"end", read_end, offsetof(struct server_msg, end)},
     {"channel", read_string_or_null, offsetof(struct server_msg, channel)},

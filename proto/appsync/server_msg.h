@@ -54,6 +54,7 @@ struct server_msg {
     bool end;                /* the event, or the last one, ends its stream */
     bool still_open;         /* of a publish: a handler dropped the end */
     bool empty;              /* of an end: the channel has no event */
+    bool filtered;           /* of a subscribe_success: the filter applies */
     bool isolated;           /* of a ka: the node cannot show new events */
     struct bytes reason;     /* of a gap or an end */
     struct bytes from;       /* of a gap: a cursor */

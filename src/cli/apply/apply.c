@@ -192,51 +192,6 @@ static int add_source(const struct options *o,
     return 0;
 }
 
-static bool selects_several_stacks(struct bytes request)
-{
-    struct bytes item;
-    struct json j;
-
-    json_value_items(&j, json_value_find(request, "earlier"));
-    while (json_value_item(&j, &item)) {
-        if (!json_value_given(json_value_find(item, "neededBy"))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A 0.8.0 node would apply only the last stack. It would also ignore these
- * flags, and call the addresses in the template. An empty plan shows whether
- * the node is newer. */
-static int check_node(const struct options *o, struct bytes request)
-{
-    static const char probe[] =
-        "{\"stack\":\"(probe)\",\"plan\":true,\"template\":{\"Resources\":{}}}";
-    static const char *const flags[] = {
-        "lambda-endpoint", "dynamodb-endpoint", "data-source", "import", NULL};
-    CLEANUP(buffer_done) struct buffer answer = {0};
-    const char *const *flag = flags;
-    int status;
-
-    while (*flag != NULL && !options_has(o, *flag)) {
-        flag++;
-    }
-    if (*flag == NULL && !selects_several_stacks(request)) {
-        return 0;
-    }
-    status = endpoint_ask(o, "/control/apply", bytes_text(probe), &answer);
-    if (status == 0 &&
-        json_value_find(buffer_view(&answer), "stacks").len == 0) {
-        say_line(o->command->name,
-                 "the node is too old for %s%s; upgrade it first",
-                 *flag != NULL ? "--" : "",
-                 *flag != NULL ? *flag : "several stacks in one run");
-        return 1;
-    }
-    return status;
-}
-
 /* Prints the response to /control/apply for people.
  * The node sends the notes that need action first. */
 
@@ -442,10 +397,7 @@ static int ask(const struct options *o,
         say_line(o->command->name, "the template and its code exceed 8M");
         return 1;
     }
-    status = check_node(o, buffer_view(asked));
-    if (status == 0) {
-        status = endpoint_ask(o, "/control/apply", buffer_view(asked), ret);
-    }
+    status = endpoint_ask(o, "/control/apply", buffer_view(asked), ret);
     if (status == 0 && options_has(o, "json")) {
         say_json_line(buffer_view(ret));
     } else if (status == 0) {

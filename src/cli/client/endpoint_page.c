@@ -23,13 +23,11 @@ void endpoint_page_done(struct endpoint_page *page)
     buffer_done(&page->scratch);
 }
 
-/* Without a cursor, the request asks only for the current position. Returns
- * the length of the path without the filter, which comes last. */
-static size_t path_write(const struct endpoint_page_query *query,
-                         struct bytes before,
-                         struct buffer *out)
+/* Without a cursor, the request asks only for the current position. */
+static void path_write(const struct endpoint_page_query *query,
+                       struct bytes before,
+                       struct buffer *out)
 {
-    size_t unfiltered;
 
     buffer_text(out, "/event?channel=");
     (void)query_encode(bytes_text(query->channel), false, out);
@@ -39,13 +37,11 @@ static size_t path_write(const struct endpoint_page_query *query,
         buffer_printf(out, "&limit=%" PRIu64 "&before=", query->limit);
         (void)query_encode(before, false, out);
     }
-    unfiltered = out->len;
     if (before.data != NULL && query->filter.len > 0) {
         buffer_text(out, "&filter=");
         (void)query_encode(query->filter, false, out);
     }
     buffer_u8(out, 0);
-    return unfiltered;
 }
 
 /* Whether the response sends the request elsewhere. It waits if need be. */
@@ -74,12 +70,12 @@ static bool fetch(struct endpoint_list *servers,
     CLEANUP(buffer_done)
     struct buffer path = {.cap = PATH_BYTES_MAX + 3 * query->filter.len};
     CLEANUP(endpoint_route_done) struct endpoint_route route = {0};
-    size_t unfiltered = path_write(query, before, &path);
     struct endpoint server;
     struct why why;
     bool again;
     int status, busy_tries = 0;
 
+    path_write(query, before, &path);
     if (path.overflowed) {
         say_line("weir", "the server sent an invalid cursor");
         return false;
@@ -96,12 +92,7 @@ static bool fetch(struct endpoint_list *servers,
         status = endpoint_ask_quietly(
             &server, (const char *)path.data, response, &failure);
         again = status == 421 && follow(&route, &server, buffer_view(response));
-        /* A node up to 0.19.0 lists the parameters that it knows. */
-        if (status == 400 && path.data[unfiltered] != 0 &&
-            !bytes_contain_text(buffer_view(response), "filter")) {
-            path.data[unfiltered] = 0;
-            again = true;
-        } else if (status == 429 && ++busy_tries < BUSY_TRIES_MAX) {
+        if (status == 429 && ++busy_tries < BUSY_TRIES_MAX) {
             uv_sleep(BUSY_PAUSE_MS);
             again = true;
         }
@@ -123,10 +114,6 @@ static bool fetch(struct endpoint_list *servers,
     } while (again);
     if (status == 401 || status == 403) {
         (void)endpoint_ask_explain(&server, RIGHT_HISTORY, query->channel);
-    } else if (status == 400 &&
-               bytes_contain_text(buffer_view(response), "BadRequest") &&
-               !bytes_contain_text(buffer_view(response), "keep = latest")) {
-        say_line("weir", "reading backwards needs weir 0.14 or later");
     }
     return status == 200;
 }

@@ -10,10 +10,7 @@ struct endpoint_page_query {
     const char *channel;
     const char *before; /* NULL: the newest events */
     uint64_t limit;
-
-    /* JSON; empty: none. An older node is asked again without it, so the caller
-     * must filter too. */
-    struct bytes filter;
+    struct bytes filter; /* JSON; empty: none */
 };
 
 struct endpoint_page {

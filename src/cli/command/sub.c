@@ -21,14 +21,11 @@
 
 #define CHANNEL_BYTES_MAX 1024
 #define REQUEST_BYTES_MAX 65536
-/* Most replays are over by then, which spares the server a refused probe. */
-#define PROBE_AFTER_MS 2000
 
 struct sub {
     uv_loop_t loop;
     struct endpoint_list servers;
     struct endpoint_links links;
-    uv_timer_t probe;
     uv_poll_t signals;
     uv_poll_t reader; /* tells when the reader of a pipe went away */
     uv_check_t turn;  /* writes what a turn of the loop gathered */
@@ -55,7 +52,6 @@ static void end(struct sub *s, int status)
     s->ending = true;
     s->status = status;
     endpoint_links_close(&s->links);
-    uv_close((uv_handle_t *)&s->probe, NULL);
     uv_close((uv_handle_t *)&s->signals, NULL);
     uv_close((uv_handle_t *)&s->turn, NULL);
     if (s->watches_reader) {
@@ -118,13 +114,11 @@ static void event_print(struct sub *s,
     struct bytes channel =
         msg->channel.data != NULL ? msg->channel : subscribed;
 
-    if (s->printed == s->settings.count) {
+    if (s->printed == s->settings.count || s->ending) {
         return;
     }
     if (msg->type == SERVER_MSG_EVENTS) {
         sub_output_batch(&s->output, channel, msg);
-    } else if (!sub_output_passes(&s->output, msg->event, msg->end)) {
-        return;
     } else if (sub_output_event(&s->output, channel, msg) != 0) {
         say_line("weir", "ignoring an event that is not JSON");
         s->partial = true;
@@ -140,28 +134,12 @@ static void event_print(struct sub *s,
     }
 }
 
-/* Only the command's own servers can be too old: other cells are announced. */
-static void on_probe(uv_timer_t *timer)
-{
-    struct sub *s = timer->data;
-    const struct endpoint_link *link = &s->links.links[0];
-    struct ws_client_options options = endpoint_ws_options(&link->server);
-    CLEANUP(buffer_done) struct buffer text = {.cap = REQUEST_BYTES_MAX};
-
-    if (link->ws == NULL || !link->open) {
-        return;
-    }
-    sub_channels_probe(&s->channels, &options.who, &text);
-    (void)ws_client_send(link->ws, buffer_view(&text));
-}
-
-/* Without this, the command would wait for a message that never comes. */
-static void too_old(struct sub *s)
+/* AWS ignores weir's options. The command would then wait for a message that
+ * never comes, or print events that the filter excludes. */
+static void lacks(struct sub *s, const char *option)
 {
     flush(s);
-    say_line("weir",
-             "the server does not support %s, which needs weir 0.14 or later",
-             s->settings.follow ? "--until" : "--no-follow");
+    say_line("weir", "the server does not support %s", option);
     end(s, 1);
 }
 
@@ -214,10 +192,11 @@ static void subscribed(struct sub *s,
              "subscribed to %.*s",
              (int)channel.len,
              (const char *)channel.data);
-    if (s->channels.options.live && msg->cursor.data == NULL) {
-        too_old(s);
-    } else if (s->channels.options.live) {
-        check(uv_timer_start(&s->probe, on_probe, PROBE_AFTER_MS, 0) == 0);
+    if (s->settings.filter_text.len > 0 && !msg->filtered) {
+        lacks(s, "--filter");
+    } else if ((s->channels.options.live || s->settings.until_end) &&
+               msg->cursor.data == NULL) {
+        lacks(s, s->settings.follow ? "--until" : "--no-follow");
     } else if (first && s->replays && msg->cursor.data == NULL) {
         say_line(
             "weir",
@@ -269,7 +248,6 @@ static void on_subscription(struct sub *s,
     if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS) {
         subscribed(s, msg, index, buffer_view(&channel));
     } else if (msg->type == SERVER_MSG_LIVE) {
-        (void)uv_timer_stop(&s->probe);
         if (!s->settings.follow) {
             finish(s, index);
         }
@@ -301,14 +279,6 @@ static void on_message(void *context,
     struct sub *s = context;
     size_t index;
 
-    if (bytes_equal_text(msg->id, SUB_CHANNELS_PROBE_ID)) {
-        if ((msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS &&
-             msg->cursor.data == NULL) ||
-            bytes_equal_text(msg->error_type, "MaxSubscriptionsReachedError")) {
-            too_old(s);
-        }
-        return;
-    }
     switch (msg->type) {
     case SERVER_MSG_SUBSCRIBE_SUCCESS:
     case SERVER_MSG_DATA:
@@ -423,13 +393,10 @@ static void explain_denial(const struct sub *s)
 static int subscribe(struct sub *s)
 {
     check(uv_loop_init(&s->loop) == 0);
-    check(uv_timer_init(&s->loop, &s->probe) == 0);
-    s->probe.data = s;
     watch(s);
     sub_output_init(&s->output, STDOUT_FILENO, s->signal_fd);
     s->output.raw = s->settings.raw;
     s->output.batch = s->settings.batch;
-    s->output.filter = s->settings.filter;
     s->links = (struct endpoint_links){.servers = &s->servers,
                                        .events = &link_events,
                                        .context = s,
@@ -466,8 +433,7 @@ int sub_run(const struct options *o, const struct sub_settings *settings)
     sub_channels_init(
         &s.channels, o->operands, o->operand_count, s.settings.begin);
     s.channels.options = (struct reader_options){
-        /* It also shows that the server knows "until". */
-        .live = !settings->follow || settings->until_end,
+        .live = !settings->follow,
         .until_end = settings->until_end,
         .batch = settings->batch,
         .observes = !settings->confirm || !settings->follow,

@@ -3,14 +3,12 @@
 #ifndef CLI_COMMAND_SUB_H
 #define CLI_COMMAND_SUB_H
 
-#include "proto/appsync/filter.h"
 #include "src/cli/command/sub_begin.h"
 
 struct sub_settings {
     char begin[SUB_BEGIN_BYTES_MAX]; /* what the first subscribe asks for */
     uint64_t count;                  /* events to print; UINT64_MAX: no end */
     struct bytes filter_text;        /* empty: no filter */
-    const struct filter *filter;     /* the same, parsed; or NULL */
     uint64_t interval_ms;            /* 0: none */
     bool follow;                     /* go on after the replay */
     bool until_end;

@@ -13,11 +13,6 @@
 /* A cursor of another server may have what JSON escapes, six bytes for one. */
 #define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + SUB_FILTER_BYTES_MAX + 256)
 
-/* Releases 0.14 to 0.17 refuse the "until", and those from 0.20 the interval.
- * The two between them accept both, and add a cursor because of "batch". */
-#define PROBE_MEMBERS \
-    "\"until\":\"probe\",\"intervalMs\":-1,\"batch\":true,\"confirm\":false"
-
 void sub_channels_init(struct sub_channels *c,
                        const char *const *names,
                        size_t count,
@@ -83,17 +78,6 @@ void sub_channels_request(const struct sub_channels *c,
                              bytes_text(id),
                              bytes_text(c->names[index]),
                              buffer_view(&begin),
-                             out);
-}
-
-void sub_channels_probe(const struct sub_channels *c,
-                        const struct client_request_identity *who,
-                        struct buffer *out)
-{
-    client_request_subscribe(who,
-                             bytes_text(SUB_CHANNELS_PROBE_ID),
-                             bytes_text(c->names[0]),
-                             bytes_text(PROBE_MEMBERS),
                              out);
 }
 

@@ -40,13 +40,6 @@ void sub_channels_request(const struct sub_channels *c,
                           const struct client_request_identity *who,
                           struct buffer *out);
 
-/* A server that predates the stream options ignores them. Append a subscribe
- * that only such a server accepts without a cursor in its response. */
-#define SUB_CHANNELS_PROBE_ID "probe"
-void sub_channels_probe(const struct sub_channels *c,
-                        const struct client_request_identity *who,
-                        struct buffer *out);
-
 /* Which one a message is for, by the `id` that its request had. False: none. */
 bool sub_channels_find(const struct sub_channels *c,
                        struct bytes id,

@@ -3,6 +3,7 @@
 #include "base/cleanup.h"
 #include "base/input/duration.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/appsync/filter.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/option_number.h"
 #include "src/cli/args/say.h"
@@ -157,9 +158,7 @@ static bool until_valid(const struct options *o)
 
 static void print_item(void *context, const struct server_msg *item)
 {
-    if (sub_output_passes(context, item->event, item->end)) {
-        (void)sub_output_event(context, item->channel, item);
-    }
+    (void)sub_output_event(context, item->channel, item);
 }
 
 static int print_page(struct endpoint_list *servers,
@@ -172,7 +171,6 @@ static int print_page(struct endpoint_list *servers,
 
     sub_output_init(&output, STDOUT_FILENO, -1);
     output.raw = s->raw;
-    output.filter = s->filter;
     if (!endpoint_page_read(servers, query, print_item, &output, &page)) {
         return 1;
     }
@@ -249,7 +247,7 @@ static int run(const struct options *o)
     }
     if (options_has(o, "filter")) {
         s.filter_text = bytes_text(options_value(o, "filter"));
-        s.filter = filter = filter_new(s.filter_text, 0, &words);
+        filter = filter_new(s.filter_text, 0, &words);
         if (filter == NULL || s.filter_text.len > SUB_FILTER_BYTES_MAX) {
             return options_complain(o->command,
                                     "--filter: %s",

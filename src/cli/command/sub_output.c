@@ -3,7 +3,6 @@
  * that it takes any. */
 #include "src/cli/command/sub_output.h"
 
-#include "base/cleanup.h"
 #include "base/printable.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
@@ -26,13 +25,6 @@ void sub_output_init(struct sub_output *o, int fd, int signal_fd)
 void sub_output_done(struct sub_output *o)
 {
     buffer_done(&o->lines);
-}
-
-bool sub_output_passes(const struct sub_output *o, struct bytes event, bool end)
-{
-    CLEANUP(filter_event_done) struct filter_event e = {.content = event};
-
-    return o->filter == NULL || end || filter_matches(o->filter, &e);
 }
 
 static void member_write(const char *begin,
@@ -82,31 +74,20 @@ void sub_output_batch(struct sub_output *o,
                       struct bytes channel,
                       const struct server_msg *msg)
 {
-    size_t kept = 0;
-    struct bytes next;
+    struct bytes event;
     struct json j;
-    bool more;
 
-    json_value_items(&j, msg->events);
-    more = server_msg_payload(&j, json_next(&j), &next);
-    while (more) {
-        struct bytes event = next;
-
-        more = server_msg_payload(&j, json_next(&j), &next);
-        if (!sub_output_passes(o, event, msg->end && !more)) {
-            continue;
-        }
-        if (!o->raw && kept++ == 0) {
-            member_write("{\"channel\":", channel, &o->lines);
-            buffer_text(&o->lines, ",\"events\":[");
-        }
-        buffer_text(&o->lines, kept > 1 ? "," : "");
-        printable_json(event, &o->lines);
-        buffer_text(&o->lines, o->raw ? "\n" : "");
-    }
-    if (kept > 0) {
-        buffer_text(&o->lines, "]");
+    if (!o->raw) {
+        member_write("{\"channel\":", channel, &o->lines);
+        buffer_text(&o->lines, ",\"events\":");
+        printable_json(msg->events, &o->lines);
         line_end(msg, &o->lines);
+        return;
+    }
+    json_value_items(&j, msg->events);
+    while (server_msg_payload(&j, json_next(&j), &event)) {
+        printable_json(event, &o->lines);
+        buffer_text(&o->lines, "\n");
     }
 }
 

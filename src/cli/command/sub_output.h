@@ -7,29 +7,21 @@
 
 #include "base/buffer.h"
 #include "base/rc.h"
-#include "proto/appsync/filter.h"
 #include "proto/appsync/server_msg.h"
 
 #define SUB_OUTPUT_GATHER_BYTES 65536
 
 struct sub_output {
     int fd;
-    int signal_fd;               /* readable when the process is asked to end */
-    bool raw;                    /* events only */
-    bool batch;                  /* a line for each message */
-    const struct filter *filter; /* borrowed; NULL: none */
+    int signal_fd; /* readable when the process is asked to end */
+    bool raw;      /* events only */
+    bool batch;    /* a line for each message */
     struct buffer lines;
 };
 
 /* Both descriptors stay the caller's. Not raw. */
 void sub_output_init(struct sub_output *o, int fd, int signal_fd);
 void sub_output_done(struct sub_output *o);
-
-/* Whether the event matches the filter, or ends its stream. A node up to 0.19.0
- * ignores the filter, so the command applies it to all that arrives. */
-bool sub_output_passes(const struct sub_output *o,
-                       struct bytes event,
-                       bool end);
 
 /* Append {"channel":..,"event":..,"time":..,"identifier":..,"cursor":..} of a
  * data frame on a line of its own, or of a raw output the event alone. Line
@@ -41,7 +33,7 @@ int sub_output_event(struct sub_output *o,
                      struct bytes channel,
                      const struct server_msg *msg);
 
-/* Append those events of a batch that pass, if any: as one line with
+/* Append the events of a batch: as one line with
  * {"channel":..,"events":[..],"cursor":..}, or of a raw output a line each. */
 void sub_output_batch(struct sub_output *o,
                       struct bytes channel,

@@ -338,10 +338,6 @@ static bool finish_erase(void *context,
     struct erase_job *e = context;
     size_t count = identifiers_of(e, index);
 
-    if (status == 405) {
-        text = bytes_text("the server does not accept DELETE. It probably "
-                          "runs an older release: ask an upgraded node");
-    }
     if (status != 200) {
         (void)job_stop(e, text);
         if (status == 401 || status == 403) {

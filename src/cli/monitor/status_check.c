@@ -4,7 +4,6 @@
 
 #include "base/cleanup.h"
 #include "base/input/duration.h"
-#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
@@ -13,37 +12,6 @@
 #include "src/node/monitor/health/stats.h"
 
 #include <inttypes.h>
-
-#define UNBOUNDED (SIZE_MAX / 4)
-
-struct status_response {
-    int status;
-    struct buffer body;
-    struct buffer failure;
-};
-
-static void response_done(struct status_response *r)
-{
-    buffer_done(&r->body);
-    buffer_done(&r->failure);
-}
-
-static void ask(const struct endpoint *endpoint,
-                const char *path,
-                struct status_response *ret)
-{
-    ret->status =
-        endpoint_ask_quietly(endpoint, path, &ret->body, &ret->failure);
-    if (!json_valid(buffer_view(&ret->body))) {
-        buffer_clear(&ret->body);
-    }
-}
-
-static int fail(const struct options *o, const struct status_response *r)
-{
-    say_sentence(o->command->name, buffer_view(&r->failure));
-    return 1;
-}
 
 static void add_problem(struct table *t, struct bytes problem)
 {
@@ -84,49 +52,12 @@ static int print_verdict(const struct options *o, struct bytes stats)
            (strcmp(status, "degraded") != 0 || options_has(o, "strict"));
 }
 
-/* Such a release counts idle time as lag, so lag is not judged. */
-static int check_older(const struct options *o, const struct endpoint *endpoint)
-{
-    CLEANUP(response_done) struct status_response cluster = {0};
-    CLEANUP(response_done) struct status_response ready = {0};
-    CLEANUP(buffer_done) struct buffer result = {.cap = UNBOUNDED};
-    CLEANUP(buffer_done) struct buffer stats = {.cap = UNBOUNDED};
-
-    ask(endpoint, "/cluster", &cluster);
-    if (cluster.status != 200) {
-        return fail(o, &cluster);
-    }
-    if (json_value_type(json_value_find(buffer_view(&cluster.body),
-                                        "members")) != JSON_ARRAY_BEGIN) {
-        say_line(o->command->name,
-                 "the server's response is not a list of members");
-        return 1;
-    }
-    ask(endpoint, "/readyz/publish", &ready);
-    if (ready.status == 0) {
-        return fail(o, &ready);
-    }
-    say_line(o->command->name,
-             "warning: the node runs an older release, so only its readiness, "
-             "members, links and sources are checked");
-    buffer_text(&result, "{\"nodes\":[{");
-    json_edit_value(&result,
-                    "readiness",
-                    json_value_find(buffer_view(&ready.body), "status"));
-    stats_write_view(buffer_view(&cluster.body), UNBOUNDED, &result);
-    buffer_text(&result, "}]}");
-    stats_write(&(struct stats_inputs){.cluster = buffer_view(&cluster.body),
-                                       .result = buffer_view(&result),
-                                       .behind_ms_max = UINT64_MAX},
-                &stats);
-    return print_verdict(o, buffer_view(&stats));
-}
-
 int status_check_run(const struct options *o)
 {
     const char *behind = options_value(o, "behind-max");
     uint64_t behind_ms = STATS_BEHIND_MS_DEFAULT;
-    CLEANUP(response_done) struct status_response stats = {0};
+    CLEANUP(buffer_done) struct buffer stats = {0};
+    CLEANUP(buffer_done) struct buffer failure = {0};
     CLEANUP(endpoint_done) struct endpoint endpoint = {0};
     char path[64];
 
@@ -142,10 +73,12 @@ int status_check_run(const struct options *o)
     }
     (void)snprintf(
         path, sizeof(path), "/cluster/stats?behind_ms_max=%" PRIu64, behind_ms);
-    ask(&endpoint, path, &stats);
-    if (stats.status == 404) {
-        return check_older(o, &endpoint);
+    if (endpoint_ask_quietly(&endpoint, path, &stats, &failure) != 200) {
+        say_sentence(o->command->name, buffer_view(&failure));
+        return 1;
     }
-    return stats.status == 200 ? print_verdict(o, buffer_view(&stats.body))
-                               : fail(o, &stats);
+    if (!json_valid(buffer_view(&stats))) {
+        buffer_clear(&stats);
+    }
+    return print_verdict(o, buffer_view(&stats));
 }

@@ -34,9 +34,7 @@ bool status_nodes_fetch(const struct options *o,
     }
     buffer_clear(ret);
     buffer_u8(&failure, 0);
-    if (status == 404) {
-        reason = "the node runs an older release";
-    } else if (status != 200 && !failure.overflowed) {
+    if (status != 200 && !failure.overflowed) {
         reason = (const char *)failure.data;
     }
     say_line(o->command->name,
@@ -44,7 +42,7 @@ bool status_nodes_fetch(const struct options *o,
              reason,
              status == 0 ? ". 'weir status --check' names a node that is slow"
                          : "");
-    return status != 200 && status != 404;
+    return status != 200;
 }
 
 struct bytes status_nodes_find(struct bytes array,

@@ -8,7 +8,7 @@
 
 /* After an endpoint_ask() that took `request_ms`. `ret` is a new buffer; it
  * stays empty if the statistics do not come soon, and a warning says why.
- * False: the node has no statistics at all. */
+ * False: the response is not from a node. */
 bool status_nodes_fetch(const struct options *o,
                         uint64_t request_ms,
                         struct buffer *ret);

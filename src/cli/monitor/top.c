@@ -328,11 +328,7 @@ static void on_answer(void *context, int status, struct bytes body)
 
     end_request(t);
     buffer_clear(&t->failure);
-    if (status == 404) {
-        buffer_text(&t->failure,
-                    "the node runs an older release, which lacks this route; "
-                    "ask an upgraded node");
-    } else if (status != 200) {
+    if (status != 200) {
         endpoint_ask_refusal(status, body, &t->failure);
     } else if (!json_valid(body) || json_value_type(json_value_find(
                                         body, list)) != JSON_ARRAY_BEGIN) {

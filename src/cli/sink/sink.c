@@ -33,8 +33,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PROBE_MS 5000
-
 /* Begin a request about the sink that the operands name. */
 static struct buffer begin(const struct options *o)
 {
@@ -157,7 +155,7 @@ static int run_plain(const struct options *o)
                                                     : "resumed");
 }
 
-/* A duration goes by the node's clock, which older nodes understand too. */
+/* A duration goes by the node's clock. */
 static bool add_time(struct bytes text, struct buffer *request)
 {
     uint64_t ms;
@@ -174,26 +172,12 @@ static bool add_time(struct bytes text, struct buffer *request)
     return true;
 }
 
-/* Such a node's refusal does not name the cause. */
-static void explain_older_node(const struct options *o)
-{
-    CLEANUP(buffer_done) struct buffer response = {0};
-    CLEANUP(buffer_done) struct buffer failure = {0};
-
-    if (endpoint_ask_again("/session", PROBE_MS, &response, &failure) == 404) {
-        say_line(o->command->name,
-                 "the node runs an older release, which accepts no absolute "
-                 "time: give a duration, such as --to 15min");
-    }
-}
-
 static int run_rewind(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer request = begin(o);
     CLEANUP(buffer_done) struct buffer answer = {0};
     const char *to = options_value(o, "to");
     uint64_t seconds = 0;
-    uint64_t time_ms;
     int status;
 
     if (!option_number(o, "seconds", 1, REPLAY_SECONDS_MAX, &seconds)) {
@@ -214,9 +198,6 @@ static int run_rewind(const struct options *o)
     status = ask(o, &request, &answer);
     if (status == 0) {
         sink_print_rewind(o->operands[0], buffer_view(&answer));
-    } else if (status == 1 && to != NULL &&
-               text_time_parse(bytes_text(to), &time_ms)) {
-        explain_older_node(o);
     }
     return status;
 }
@@ -576,8 +557,7 @@ static void print_attempts(const struct shown *s)
     }
 }
 
-/* Returns the exit status.
- * A node of an older release has no "requests", and no attempts to fetch. */
+/* Returns the exit status. */
 static int sink_show_run(const struct options *o)
 {
     CLEANUP(shown_done) struct shown s = {0};
@@ -585,14 +565,12 @@ static int sink_show_run(const struct options *o)
     struct bytes sink = {0};
     struct json j;
     uint64_t parked;
-    bool recent;
 
     if (status != 0) {
         return status;
     }
     json_value_items(&j, member(&s.status, "sinks"));
-    recent =
-        json_value_item(&j, &sink) && json_value_find(sink, "requests").len > 0;
+    (void)json_value_item(&j, &sink);
     parked = json_value_number_at(sink, "parked");
 
     /* The attempts may have to wait for a frozen node. */
@@ -600,19 +578,17 @@ static int sink_show_run(const struct options *o)
         sink_print_one(buffer_view(&s.status.response));
         (void)fflush(stdout);
     }
-    if (recent) {
-        fetch_init(&s.attempts, o, "/sinks/attempts");
-        fetch_parameter(&s.attempts, "name", o->operands[0]);
-        status = parked > 0 ? act(&s.parked, o, "parked") : 0;
-        status = status != 0 ? status : fetch_list(&s.attempts);
-    }
+    fetch_init(&s.attempts, o, "/sinks/attempts");
+    fetch_parameter(&s.attempts, "name", o->operands[0]);
+    status = parked > 0 ? act(&s.parked, o, "parked") : 0;
+    status = status != 0 ? status : fetch_list(&s.attempts);
     if (!options_has(o, "json")) {
-        if (recent && status == 0) {
+        if (status == 0) {
             print_parked(&s, parked);
             print_attempts(&s);
             fetch_print_more(&s.attempts);
         }
-    } else if (recent && status == 0) {
+    } else if (status == 0) {
         print_json(&s, sink);
     } else {
         (void)fetch_print_json(&s.status);

@@ -199,43 +199,6 @@ static bool take_row(struct bytes *rows, struct roster_claim *ret)
            bytes_take_blob(rows, &ret->text);
 }
 
-/* The start of a member up to its key, which is all that a node or a client of
- * an earlier release tells members apart by. Quotes in the id are escaped. */
-static struct bytes id_and_key(struct bytes member)
-{
-    for (size_t i = 0; i < member.len; i++) {
-        if (bytes_starts_with(bytes_from(member, i),
-                              bytes_text("\",\"user\":"))) {
-            return bytes_of(member.data, i + 1);
-        }
-    }
-    return member;
-}
-
-/* During an upgrade, a member can have seats of both releases. The row without
- * a user comes directly before the other one, and is dropped. */
-static void merge_releases(struct roster_view *view)
-{
-    struct bytes rows = buffer_view(&view->members);
-    struct roster_claim row;
-    struct roster_claim next;
-    size_t kept = 0;
-
-    for (struct bytes from = rows; take_row(&rows, &row); from = rows) {
-        struct bytes rest = rows;
-
-        if (take_row(&rest, &next) &&
-            bytes_starts_with(next.member, row.member) &&
-            bytes_equal(id_and_key(next.member), row.member)) {
-            view->count--;
-        } else {
-            memmove(view->members.data + kept, from.data, from.len - rows.len);
-            kept += from.len - rows.len;
-        }
-    }
-    view->members.len = kept;
-}
-
 bool presence_text_look(const struct shard_options *options,
                         struct bytes channel,
                         uint64_t edition,
@@ -246,15 +209,11 @@ bool presence_text_look(const struct shard_options *options,
 
     *ret = (struct roster_view){0};
     buffer_init(&ret->members, 2 * PRESENCE_TEXT_BYTES_MAX);
-    if (!roster_look(options->roster,
-                     channel,
-                     edition,
-                     rules != NULL ? rules->presence_members_max : 0,
-                     ret)) {
-        return false;
-    }
-    merge_releases(ret);
-    return true;
+    return roster_look(options->roster,
+                       channel,
+                       edition,
+                       rules != NULL ? rules->presence_members_max : 0,
+                       ret);
 }
 
 bool presence_text_listed(const struct roster_view *view)
@@ -313,32 +272,6 @@ void presence_text_whole(struct bytes channel,
     buffer_u8(out, '}');
 }
 
-/* Whether a member has left whose id and key another one still has. A client
- * that goes by those two would remove both. */
-static bool is_ambiguous(struct bytes were, struct bytes are)
-{
-    struct roster_claim row;
-    struct roster_claim other;
-    struct bytes last = {0};
-    bool more = take_row(&are, &other);
-
-    while (take_row(&were, &row)) {
-        while (more && bytes_compare(other.member, row.member) < 0) {
-            last = other.member;
-            more = take_row(&are, &other);
-        }
-        if (!more || !bytes_equal(other.member, row.member)) {
-            struct bytes name = id_and_key(row.member);
-
-            if (bytes_starts_with(last, name) ||
-                (more && bytes_starts_with(other.member, name))) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 bool presence_text_change(struct bytes channel,
                           const struct roster_view *before,
                           const struct roster_view *after,
@@ -351,10 +284,6 @@ bool presence_text_change(struct bytes channel,
     if (!presence_text_listed(before) || !presence_text_listed(after)) {
         presence_text_whole(channel, after, out);
         return before->count != after->count || were.len != are.len;
-    }
-    if (is_ambiguous(were, are)) {
-        presence_text_whole(channel, after, out);
-        return true;
     }
     begin(channel, after->count, out);
     count = print_apart("joined", are, were, true, out);

@@ -214,9 +214,12 @@ static void write_capacity(struct bytes array, size_t max, struct buffer *out)
     }
 }
 
-void stats_write_view(struct bytes cluster,
-                      size_t bytes_max,
-                      struct buffer *out)
+/* Append what a node's part takes from its GET /cluster to the open object that
+ * starts `out`. Sources and capacity entries are left out to keep `out` within
+ * `bytes_max`. */
+static void write_view(struct bytes cluster,
+                       size_t bytes_max,
+                       struct buffer *out)
 {
     static const char *const names[] = {"node",
                                         "host",
@@ -275,7 +278,7 @@ static bool step(struct shard *shard, struct survey_part *part)
     write_latencies(o, out);
     backend_report_stats(
         o->backends, shard->now.mono_ms, share_bytes(part->question) / 32, out);
-    stats_write_view(buffer_view(&cluster), share_bytes(part->question), out);
+    write_view(buffer_view(&cluster), share_bytes(part->question), out);
     buffer_text(out, "}]}");
     return true;
 }

@@ -15,13 +15,6 @@ extern const struct survey_topic stats_topic;
 
 enum problem stats_route(struct client *client, struct moment now);
 
-/* Append what a node's part takes from its GET /cluster to the open object that
- * starts `out`. Sources and capacity entries are left out to keep `out` within
- * `bytes_max`. */
-void stats_write_view(struct bytes cluster,
-                      size_t bytes_max,
-                      struct buffer *out);
-
 struct stats_inputs {
     struct bytes cluster; /* the asked node's GET /cluster */
     struct bytes result;  /* of the survey */
