@@ -64,7 +64,7 @@ struct order_state {
     size_t peers;              /* linked, and not cut off */
     bool distant; /* rounds may overlap, and peers may hold long leases */
     struct vector needed;
-    struct vector takers; /* the peers that accept eager events, each with 1 */
+    struct vector takers; /* the linked peers, each with 1 */
 };
 
 /* From the committer. */

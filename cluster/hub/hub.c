@@ -59,7 +59,6 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     check(event_origin_node(options->identity) == options->identity);
     h->options = *options;
     h->options.replication.identity = options->identity;
-    h->options.replication.fixed_leases = options->settings.fixed_leases;
     h->options.replication.may_stream = hub_share_rules;
     h->options.replication.owner = h;
     registry_feed_prepare(options->registry);

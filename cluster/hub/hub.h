@@ -39,8 +39,6 @@
 #define HUB_LINKS_MAX 256
 
 struct hub_settings {
-    uint64_t features; /* for HELLO, of those that the caller implements */
-
     struct membership_settings membership;
     struct link_settings link;
     uint32_t version;            /* the newest peer protocol that is offered */
@@ -52,7 +50,6 @@ struct hub_settings {
     unsigned copies;             /* that a registry change waits for, */
     uint64_t copies_timeout_ms;  /* and for how long */
     uint64_t settle_ms;          /* see hub_values_settled() */
-    bool fixed_leases;           /* see struct replication_options */
 };
 
 struct hub_settings hub_settings_default(void);
@@ -293,8 +290,6 @@ const struct seal_counters *hub_seal_counters(const struct hub *h);
 struct hub_link_stat {
     bool disk_failed; /* its last ping said so, and it has not started again */
     bool open;        /* else the rest is zero */
-    bool latest;      /* the member has PEER_FEATURE_LATEST */
-    bool release;     /* it has PEER_FEATURE_RELEASE */
     bool late;        /* see link_is_late() */
     bool unfit;       /* see link_peer_fitness() */
     bool disk_slow;   /* its disk is the cause */

@@ -61,9 +61,9 @@ static uint64_t due_ms(const struct hub *h,
         const struct hub_sync *s =
             &list_entry(node, struct hub_link, node)->sync;
 
-        if (s->supported && s->confirmed >= c->edition) {
+        if (s->open && s->confirmed >= c->edition) {
             ++*ret_copies;
-        } else if (s->supported) {
+        } else if (s->open) {
             wait_ms = larger(wait_ms, s->late ? SHORT_WAIT_MS : UINT64_MAX);
         }
     }
@@ -98,7 +98,7 @@ void *hub_copies_next(struct hub *h, struct moment now, unsigned *ret_copies)
     {
         struct hub_sync *s = &list_entry(node, struct hub_link, node)->sync;
 
-        s->late |= s->supported && *ret_copies < h->options.settings.copies &&
+        s->late |= s->open && *ret_copies < h->options.settings.copies &&
                    s->confirmed < c->edition;
     }
     change = c->change;
@@ -115,7 +115,7 @@ bool hub_copies_heard_all(const struct hub *h)
         const struct hub_sync *s =
             &list_entry(node, struct hub_link, node)->sync;
 
-        if (s->supported && s->confirmed == 0) {
+        if (s->open && s->confirmed == 0) {
             return false;
         }
     }
@@ -136,7 +136,7 @@ static uint64_t wanted_nonce(const struct hub *h)
 /* A link has one SYNC outstanding, which the next cannot overtake. */
 static bool requests(const struct hub *h, const struct hub_sync *s)
 {
-    return s->supported && s->requested == s->confirmed &&
+    return s->open && s->requested == s->confirmed &&
            s->confirmed < wanted_nonce(h);
 }
 

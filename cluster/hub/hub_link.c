@@ -108,11 +108,7 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .version_least = settings->version_least,
                                .node = h->options.identity,
                                .run = h->options.run,
-                               .wall_ms = now.wall_ms,
-                               .features =
-                                   PEER_FEATURE_LEASES | PEER_FEATURE_SYNC |
-                                   PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS |
-                                   PEER_FEATURE_ENDS | PEER_FEATURE_LATEST};
+                               .wall_ms = now.wall_ms};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     bool trial = node != 0 && node == h->quarantine.node;
     struct hub_link *l;
@@ -126,11 +122,6 @@ struct hub_link *hub_link_begin(struct hub *h,
     if (h->link_count == HUB_LINKS_MAX) {
         return NULL;
     }
-    hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
-    hello.features |= log->judge != NULL ? PEER_FEATURE_CHECKS : 0;
-    hello.features |= settings->fixed_leases ? 0 : PEER_FEATURE_EAGER;
-    hello.features |=
-        PEER_FEATURE_COMPARES | PEER_FEATURE_HOMES | settings->features;
     split_urls(h->urls, &hello);
     if (!trial) {
         log->have(log->context, &hello.have);
@@ -244,14 +235,11 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->member = hello->node;
     hub_version_note(h, l->member, true);
     l->run = hello->run;
-    l->sync.supported = (hello->features & PEER_FEATURE_SYNC) != 0;
-    l->surveys = (hello->features & PEER_FEATURE_SURVEYS) != 0;
-    l->drops_values = (hello->features & PEER_FEATURE_LATEST) == 0;
-    l->release = (hello->features & PEER_FEATURE_RELEASE) != 0;
+    l->sync.open = true;
     l->floor = hello->floor;
     l->opened_ms = f->now.mono_ms;
     send_issuers(h, l); /* in front of MEMBERS, which a starting peer awaits */
-    hub_share_linked(h, l, hello->features);
+    hub_share_linked(h, l);
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
     hub_events_note(h,
@@ -295,16 +283,13 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_MEMBERS) {
         (void)membership_table_merge(
             h->membership, f->now.mono_ms, frame->news);
-        if (f->link->told_members || !f->link->share.compares) {
+        if (f->link->told_members) {
             f->link->share.heard = true;
             roster_greeted(h->options.roster, f->link->member);
         }
         f->link->told_members = true;
     } else if (frame->kind == PEER_GAP) {
         replication_await(h->replication, !hub_links_with_all(h));
-    }
-    if (f->link->drops_values) {
-        replication_absent(h->replication, hub_values_member_absent(h));
     }
     h->dirty = h->dirty || frame->kind == PEER_SAFE ||
                frame->kind == PEER_HAVE || frame->kind == PEER_NOTED ||
@@ -427,8 +412,6 @@ void hub_link_stat(const struct hub *h,
     ret->disk_failed = m != NULL && vector_get(&h->failed_runs, node) == m->run;
     if (l != NULL && l->peer != NULL) {
         ret->open = true;
-        ret->latest = !l->drops_values;
-        ret->release = l->release;
         ret->late = link_is_late(l->link, h->now_ms);
         ret->unfit = link_peer_fitness(l->link) != PEER_FIT;
         ret->disk_slow = link_peer_fitness(l->link) == PEER_DISK_SLOW;

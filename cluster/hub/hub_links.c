@@ -58,8 +58,7 @@ bool hub_links_greeted(const struct hub *h)
     {
         const struct hub_link *l = list_entry(node, struct hub_link, node);
 
-        if (l->peer != NULL &&
-            (!l->share.heard || resume_link_is_loading(l->resumes))) {
+        if (l->peer != NULL && !l->share.heard) {
             return false;
         }
     }

@@ -10,8 +10,7 @@
  *     the greeting   for all that each source had when the link opened
  *
  * The greeting is a MEMBERS frame. A peer must know the members before it
- * judges a GAP, so it also gets one at once. A release before 0.18 would take
- * that for the greeting, so its EVENTS and GAP wait for the greeting instead.
+ * judges a GAP, so it also gets one at once.
  *
  * The rules are all stored keys except the progress and the parked events of
  * sinks. A node needs the greeting of each linked peer to become ready, to
@@ -78,7 +77,7 @@ static bool send_archive(struct hub *h, struct hub_link *l)
 {
     struct hub_share *s = &l->share;
 
-    if (!s->compares || registry_archive_of(h->options.registry) == NULL) {
+    if (registry_archive_of(h->options.registry) == NULL) {
         return false;
     }
     if (registry_archive_next(&s->exchange, &s->feed, s->informed, &h->news)) {
@@ -129,13 +128,12 @@ static bool should_ask(const struct hub *h, const struct hub_link *l)
 static void send_registry(struct hub *h, struct hub_link *l)
 {
     struct hub_share *s = &l->share;
-    bool asks = s->compares && !h->stopping;
 
     if (!has_room(h, l, SOURCE_COUNT * PEER_CONTROL_BYTES_MAX)) {
         return;
     }
     if (registry_feed_next(
-            &s->feed, asks ? s->unasked_max : SIZE_MAX, &h->news)) {
+            &s->feed, h->stopping ? SIZE_MAX : s->unasked_max, &h->news)) {
         send_news(h, l, PEER_REGISTRY);
     }
     if (s->feed.state == REGISTRY_FEED_CURRENT) {
@@ -161,21 +159,12 @@ static void send_members(struct hub *h, struct hub_link *l)
     }
 }
 
-void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features)
+void hub_share_linked(struct hub *h, struct hub_link *l)
 {
-    l->share.compares = (features & PEER_FEATURE_COMPARES) != 0;
     registry_feed_begin(&l->share.feed, h->options.registry);
-    l->resumes = resume_link_open(
-        h->options.resumes, l->member, (features & PEER_FEATURE_HOMES) != 0);
-    roster_linked(h->options.roster, l->member, l->share.compares);
-    if (l->share.compares) {
-        send_members(h, l);
-    }
-}
-
-static bool lets_events_pass(const struct hub_share *s)
-{
-    return (s->compares || s->greeted) && !registry_feed_owes_rule(&s->feed);
+    l->resumes = resume_link_open(h->options.resumes, l->member);
+    roster_linked(h->options.roster, l->member);
+    send_members(h, l);
 }
 
 void hub_share_send(struct hub *h, struct hub_link *l)
@@ -194,7 +183,7 @@ void hub_share_send(struct hub *h, struct hub_link *l)
         s->greeted = true;
         send_members(h, l);
     }
-    if (s->holds_events && lets_events_pass(s)) {
+    if (s->holds_events && !registry_feed_owes_rule(&s->feed)) {
         s->holds_events = false;
         replication_pump(h->replication, l->peer);
     }
@@ -209,11 +198,11 @@ bool hub_share_rules(void *hub, uint64_t node)
         s->unasked_max = larger(s->unasked_max, UNASKED_BYTES);
         send_registry(hub, l);
     }
-    if (lets_events_pass(s)) {
-        return true;
+    if (registry_feed_owes_rule(&s->feed)) {
+        s->holds_events = true;
+        return false;
     }
-    s->holds_events = true;
-    return false;
+    return true;
 }
 
 int hub_share_frame(struct hub *h,

@@ -18,7 +18,7 @@
 
 /* A link's part in hub_copies.c. */
 struct hub_sync {
-    bool supported;     /* the peer responds to SYNC */
+    bool open;          /* the peer's HELLO has come */
     bool late;          /* a wait for it has timed out */
     uint64_t requested; /* the nonce of the last SYNC that we sent */
     uint64_t confirmed; /* and of the last that the peer has on disk */
@@ -31,7 +31,6 @@ struct hub_share {
     struct registry_feed feed;
     struct registry_exchange exchange;
     size_t unasked_max; /* for registry_feed_next() */
-    bool compares;      /* the peer responds to COMPARE */
     bool due;           /* unverified entries wait no longer */
     bool holds_events;  /* hub_share_rules() has refused */
     bool informed;      /* the feed has been current */
@@ -49,8 +48,6 @@ struct hub_link {
     uint64_t run;
     uint64_t opened_ms;          /* its HELLO came */
     uint64_t floor;              /* see struct peer_hello */
-    bool drops_values;           /* it lacks PEER_FEATURE_LATEST */
-    bool release;                /* it has PEER_FEATURE_RELEASE */
     struct vector told;          /* our vector, as our HELLO has it */
     uint64_t issuers_told;       /* the edition that the peer has had */
     struct buffer registry_held; /* of the peer's: registry_hear() */
@@ -59,7 +56,6 @@ struct hub_link {
     struct hub_share share;
     bool hello_left;   /* output was pulled since the link opened */
     bool trial;        /* it ends after the HELLO, see hub_quarantine.c */
-    bool surveys;      /* the peer responds to SURVEY */
     bool told_members; /* has said whom it knows */
     bool blocked;      /* until hub_link_writable() */
     bool ended;        /* it waits in `closing` */
@@ -163,7 +159,7 @@ void hub_link_free(struct hub_link *l);
 
 /* hub_share.c: the state that nodes share besides events. */
 
-void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features);
+void hub_share_linked(struct hub *h, struct hub_link *l);
 
 /* Send an open link one piece from each source, if it has room. */
 void hub_share_send(struct hub *h, struct hub_link *l);

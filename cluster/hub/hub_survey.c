@@ -14,9 +14,6 @@ static enum peer_outcome send_to(struct hub *h,
     if (l == NULL || !link_is_open(l->link)) {
         return PEER_OUTCOME_UNLINKED;
     }
-    if (kind == PEER_SURVEY && !l->surveys) {
-        return PEER_OUTCOME_UNSUPPORTED;
-    }
     (void)hub_share_rules(h, node); /* the survey may be about a new one */
     if (!link_takes_news(l->link)) {
         return PEER_OUTCOME_BUSY;

@@ -66,16 +66,6 @@ struct replication_peer *replication_open(struct replication *r,
     peer->had = peer->awaited = hello->have;
     peer->awaited_ms = now_ms;
     peer->told = *told;
-    peer->blanks = (hello->features & PEER_FEATURE_BLANKS) != 0;
-    peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
-    peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
-    peer->latest = (hello->features & PEER_FEATURE_LATEST) != 0;
-    peer->eager = (hello->features & PEER_FEATURE_EAGER) != 0;
-    peer->stale.supported = (hello->features & PEER_FEATURE_CHECKS) != 0 &&
-                            r->options.judge != NULL;
-    if (!peer->engines) {
-        vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
-    }
     peer->told_partitions = lists_partitions(&peer->told);
     struct vector have = hello->have;
 
@@ -83,7 +73,7 @@ struct replication_peer *replication_open(struct replication *r,
     r->options.opened(r->options.context, peer->node, &have);
     r->now_ms = now_ms;
     replication_safe_open(r, peer);
-    replication_lease_open(r, peer, hello);
+    replication_lease_open(r, peer);
     list_push_back(&r->peers, &peer->entry);
     (void)replication_stale_tell(r, peer);
     replication_prune(r);
@@ -155,11 +145,6 @@ void replication_await(struct replication *r, bool somebody)
     r->awaits = somebody;
 }
 
-void replication_absent(struct replication *r, bool somebody)
-{
-    r->absent = somebody;
-}
-
 /* What is new since the peer was `told`, of origins whose events need so many
  * copies at least. False: nothing was sent. */
 static bool tell(struct replication_peer *peer,
@@ -179,7 +164,6 @@ static bool tell(struct replication_peer *peer,
 
         if (e->origin != VECTOR_FLOOR &&
             event_origin_copies(e->origin) >= copies_min &&
-            (peer->engines || !event_is_engine(e->sequence)) &&
             e->sequence > vector_get_next(told, &at, e->origin)) {
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
@@ -191,18 +175,6 @@ static bool tell(struct replication_peer *peer,
     return true;
 }
 
-static void announce_partitions(struct replication *r,
-                                struct replication_peer *peer)
-{
-    if (peer->engines) {
-        peer->told_partitions = true;
-        replication_prune_withdraw(r, peer);
-    } else if (!peer->outdated) {
-        peer->outdated = true;
-        r->options.outdated(r->options.context, peer->node);
-    }
-}
-
 /* A node with one of two copies hears of the other; those with one of more need
  * not all be linked. SAFE goes first: an event must not be known to be safe
  * later than those that followed its acknowledgement. */
@@ -211,7 +183,8 @@ static void announce(struct replication *r, struct replication_peer *peer)
     bool with_have = false;
 
     if (r->has_partitions || peer->told_partitions) {
-        announce_partitions(r, peer);
+        peer->told_partitions = true;
+        replication_prune_withdraw(r, peer);
     }
     /* SAFE lets a peer acknowledge its events, just as HAVE does. */
     if (peer->lease.introduced && r->now_ms >= peer->lease.quiet_until_ms) {

@@ -18,8 +18,7 @@
  *
  * Values (`keep = latest`) outlive the events between them, in the *base* of a
  * log. The sender fills each such hole with a stand-in, so that the base
- * travels like other events. A peer of an older release deletes values, so this
- * node avoids it as a source.
+ * travels like other events.
  *
  * The words for it, here and in the files behind this:
  *     choose    whom to ask for an origin
@@ -62,12 +61,6 @@ struct replication_record {
     bool gone; /* it stands for what left the log (base/event/event.h) */
     bool base; /* the events before it may have been trimmed */
     struct bytes bytes;
-    struct bytes
-        stand_in; /* of a blank record, for an older peer; else empty */
-    /* Edits a copy of `bytes` for an older peer; NULL: it has no end mark. */
-    void (*remove_end)(uint8_t *record, size_t len);
-    /* The same for a node's version; the copy has all but the last 8 bytes. */
-    void (*remove_version)(uint8_t *record, size_t len);
 };
 
 #define REPLICATION_STAND_IN_BYTES_MAX 320
@@ -80,10 +73,6 @@ struct replication_record {
 struct replication_options {
     uint64_t identity; /* this node's */
     void *context;     /* of the functions */
-
-    /* Ignore distance, as releases up to 0.16.0 do. For tests of clusters with
-     * two releases. */
-    bool fixed_leases;
 
     /* What is on disk, visible or not, and up to where of each origin events
      * have left the log. */
@@ -117,9 +106,6 @@ struct replication_options {
 
     /* Each origin's last visible record in the base; it counts as safe. */
     void (*base)(void *context, struct vector *ret);
-
-    /* Whether a namespace has `keep = latest`, or may be about to. */
-    bool (*keeps_values)(void *context);
 
     /* Events that came, to be appended; replication_committed() follows when
      * they are on disk. Those that do not follow what is there are dropped, and
@@ -156,19 +142,11 @@ struct replication_options {
     /* Whether this node wants a partition that it does not list yet. */
     bool (*wants_partition)(void *context, uint64_t origin);
 
-    /* Called once for a link: the node's release cannot store the engine events
-     * that this log has. */
-    void (*outdated)(void *context, uint64_t node);
-
-    /* Called once for a link: the node's release deletes values, so we wait for
-     * an absent member instead. */
-    void (*avoided)(void *context, uint64_t node);
-
     /* A link has opened to a node that has this, and its floor. */
     void (*opened)(void *context, uint64_t node, const struct vector *have);
 
-    /* The next four are for replication_stale.c, and may all be NULL. This one
-     * is as log_loss_forgotten(). */
+    /* The next four are for replication_stale.c. This one is
+     * as log_loss_forgotten(). */
     void (*forgotten)(void *context,
                       const struct vector *heard,
                       struct vector *ret);
@@ -222,10 +200,6 @@ void replication_close(struct replication *r,
 /* Whether somebody who lives has no link yet, and may have what all others
  * lack: nothing is skipped then for REPLICATION_PATIENCE_MS. */
 void replication_await(struct replication *r, bool somebody);
-
-/* Before a frame from a peer without PEER_FEATURE_LATEST: whether any member
- * has no link, even a dead one. It may have the values that the peer lacks. */
-void replication_absent(struct replication *r, bool somebody);
 
 /* What a peer says: HAVE, SAFE, WANT, STOP, EVENTS, GAP, FETCH and FETCHED;
  * ASK, GRANT and NOTED; FORGOTTEN, CHECK and CHECKED. Others are let be. */

@@ -75,11 +75,6 @@ static uint64_t links_digest(const struct replication *r)
     return digest;
 }
 
-static uint64_t length_ms(uint32_t lease_ms)
-{
-    return lease_ms == 0 ? ORDER_LEASE_MS : lease_ms;
-}
-
 static bool holds_long(const struct replication_lease *l)
 {
     return l->lease_ms > ORDER_LEASE_MS;
@@ -102,7 +97,7 @@ static bool holds_long(const struct replication_lease *l)
  * for delays. */
 #define LEASE_ROUND_TRIPS 3
 
-/* A lease that has expired when it arrives; 0 would mean ORDER_LEASE_MS. */
+/* A lease that has expired when it arrives. */
 #define NO_LEASE_MS 1
 
 /* A link has opened: go back to short leases. The new peer may have restarted,
@@ -110,7 +105,7 @@ static bool holds_long(const struct replication_lease *l)
  * one from us. */
 static void reset_length(struct replication *r)
 {
-    r->lease_ms = r->options.fixed_leases ? 0 : ORDER_LEASE_MS;
+    r->lease_ms = ORDER_LEASE_MS;
     r->long_from_ms = r->now_ms + ORDER_PROMISE_MS_MAX;
 }
 
@@ -121,9 +116,6 @@ static void choose_length(struct replication *r)
     uint64_t farthest_ms = 0;
     uint64_t lag_ms = 0;
 
-    if (r->options.fixed_leases) {
-        return;
-    }
     list_each(entry, &r->peers)
     {
         const struct link *link = replication_peer_of(entry)->link;
@@ -166,9 +158,6 @@ static uint32_t length_to_grant(const struct replication *r,
 {
     uint32_t wanted_ms = peer->lease.wanted.lease_ms;
 
-    if (wanted_ms == 0 || r->options.fixed_leases) {
-        return 0;
-    }
     if (wanted_ms > ORDER_LEASE_MS && r->lease_ms > ORDER_LEASE_MS &&
         r->have_ms >= r->long_from_ms) {
         return (uint32_t)smaller(wanted_ms, ORDER_LEASE_MS_MAX);
@@ -177,9 +166,8 @@ static uint32_t length_to_grant(const struct replication *r,
                                                          : NO_LEASE_MS;
 }
 
-/* Whether the peer may be asked again before it has responded. An earlier
- * release makes a promise with each GRANT, so frequent requests would make all
- * its acknowledgements wait for us. */
+/* Whether the peer may be asked again before it has responded. Its first GRANT
+ * must have come. */
 static bool may_overlap(const struct replication_peer *peer)
 {
     return peer->lease.lease_ms != 0 &&
@@ -189,10 +177,8 @@ static bool may_overlap(const struct replication_peer *peer)
 /* A lease that was granted before this link existed does not cover the new
  * peer's events, so they get no copy here until it has expired. */
 void replication_lease_open(struct replication *r,
-                            struct replication_peer *peer,
-                            const struct peer_hello *hello)
+                            struct replication_peer *peer)
 {
-    peer->lease.supported = (hello->features & PEER_FEATURE_LEASES) != 0;
     peer->lease.quiet_until_ms = r->promised_until_ms;
     peer->lease.opened_epoch = ++r->epoch;
     reset_length(r);
@@ -242,9 +228,8 @@ static void take_grant(struct replication *r,
     bool changed = l->epoch != ask->epoch || l->links != grant->links;
     uint32_t lease_ms = (uint32_t)smaller(grant->lease_ms, ORDER_LEASE_MS_MAX);
 
-    lease_ms = r->options.fixed_leases ? 0 : lease_ms;
-    l->noting_until_ms = larger(
-        l->noting_until_ms, r->now_ms + ORDER_PROMISE_FOR(length_ms(lease_ms)));
+    l->noting_until_ms =
+        larger(l->noting_until_ms, r->now_ms + ORDER_PROMISE_FOR(lease_ms));
     if (grant->number < l->awaited || grant->number > l->number ||
         l->number == 0) {
         return;
@@ -384,7 +369,7 @@ void replication_lease_grant(struct replication *r,
     }
     l->wanted_until_ms = 0;
     /* An earlier, longer lease is in use until this GRANT arrives. */
-    until_ms = r->now_ms + ORDER_PROMISE_FOR(length_ms(frame.lease.lease_ms));
+    until_ms = r->now_ms + ORDER_PROMISE_FOR(frame.lease.lease_ms);
     l->promised_until_ms = larger(l->promised_until_ms, until_ms);
     r->promised_until_ms = larger(r->promised_until_ms, until_ms);
     if (frame.lease.lease_ms > ORDER_LEASE_MS) {
@@ -461,8 +446,7 @@ void replication_lease_ask(struct replication *r,
                   (renews && may_lapse(r, l));
     struct peer_frame frame;
 
-    if (!l->supported || !(urgent || renews) ||
-        (l->asking && !overlaps(r, peer))) {
+    if (!(urgent || renews) || (l->asking && !overlaps(r, peer))) {
         return;
     }
     if (holds_long(l) && !vector_covers_nodes(&r->have, &peer->have)) {
@@ -552,13 +536,9 @@ static uint64_t leased_until_ms(const struct replication *r)
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
         all_long = all_long && holds_long(l);
-        if (l->supported) {
-            until_ms = smaller(
-                until_ms,
-                l->links == digest ? l->from_ms + length_ms(l->lease_ms) : 0);
-            short_until_ms =
-                smaller(short_until_ms, l->from_ms + ORDER_LEASE_MS);
-        }
+        until_ms = smaller(until_ms,
+                           l->links == digest ? l->from_ms + l->lease_ms : 0);
+        short_until_ms = smaller(short_until_ms, l->from_ms + ORDER_LEASE_MS);
     }
     return all_long ? until_ms : smaller(until_ms, short_until_ms);
 }
@@ -601,7 +581,6 @@ static void find_rounds(const struct replication *r,
     uint64_t lowest = list_empty(&r->peers) ? 0 : r->round;
     uint64_t second = r->round;
     const struct replication_peer *slowest = NULL;
-    size_t heard = 0;
     size_t linked = 0;
 
     ret->peers = 0;
@@ -614,15 +593,12 @@ static void find_rounds(const struct replication *r,
             continue;
         }
         ret->peers++;
-        if (l->supported) {
-            heard++;
-            second = smaller(second, larger(lowest, l->round));
-            slowest = l->round < lowest ? replication_peer_of(entry) : slowest;
-            lowest = smaller(lowest, l->round);
-        }
+        second = smaller(second, larger(lowest, l->round));
+        slowest = l->round < lowest ? replication_peer_of(entry) : slowest;
+        lowest = smaller(lowest, l->round);
     }
     ret->round = ret->round_of_all = lowest;
-    if (heard > 1 && heard == linked && slowest != NULL &&
+    if (linked > 1 && ret->peers == linked && slowest != NULL &&
         ((shares_links(r, &slowest->lease) &&
           slowest->lease.epoch == r->epoch &&
           vector_covers_nodes(&r->have, &slowest->lease.had)) ||
@@ -667,9 +643,7 @@ static uint64_t round_without_doubt(const struct replication *r)
             vector_get(&r->have, origin)) {
             return 0;
         }
-        if (peer->lease.supported) {
-            round = smaller(round, peer->lease.round);
-        }
+        round = smaller(round, peer->lease.round);
     }
     return round;
 }
@@ -693,10 +667,8 @@ void replication_lease_state(const struct replication *r,
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
-        if (peer->eager) {
-            (void)vector_set(&ret->takers, peer->node, 1);
-        }
-        if (peer->lease.supported && (leased || !is_silent(r, &peer->lease))) {
+        (void)vector_set(&ret->takers, peer->node, 1);
+        if (leased || !is_silent(r, &peer->lease)) {
             add_needed(r, peer, leased, ret);
         }
     }

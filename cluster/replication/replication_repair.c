@@ -169,7 +169,6 @@ void replication_repair_close(struct replication *r,
 }
 
 struct giving {
-    const struct replication_peer *peer;
     const struct peer_fetch *fetch;
     struct peer_events_writer writer;
     uint64_t next_place;
@@ -190,7 +189,7 @@ static bool give(void *context, const struct replication_record *record)
     g->done = record->sequence >= g->fetch->until ||
               g->writer.out->len >= FETCHED_BYTES_MAX;
     if (record->sequence <= g->fetch->until &&
-        !replication_record_add(g->peer, record, &g->writer)) {
+        !replication_record_add(record, &g->writer)) {
         g->done = true;
     }
     return !g->done;
@@ -215,8 +214,7 @@ void replication_repair_fetch(struct replication *r,
                               const struct peer_fetch *fetch)
 {
     const struct replication_options *o = &r->options;
-    struct giving g = {
-        .peer = peer, .fetch = fetch, .next_place = seek(o, fetch)};
+    struct giving g = {.fetch = fetch, .next_place = seek(o, fetch)};
     struct peer_frame frame = {.kind = PEER_FETCHED};
     uint64_t place;
 

@@ -64,8 +64,7 @@ static bool counts(const struct replication_peer *peer,
                    uint64_t origin,
                    bool own)
 {
-    return (event_origin_copies(origin) == 2 && !own) ||
-           !peer->lease.supported || peer->lease.epoch != 0;
+    return (event_origin_copies(origin) == 2 && !own) || peer->lease.epoch != 0;
 }
 
 /* A node sends an event that needs over two copies only from its disk, so that

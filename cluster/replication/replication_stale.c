@@ -86,9 +86,6 @@ bool replication_stale_tell(struct replication *r,
 {
     struct peer_frame frame;
 
-    if (!peer->stale.supported) {
-        return true;
-    }
     frame.kind = PEER_FORGOTTEN;
     frame.message = NULL;
     find_forgotten(r, &frame.vector);
@@ -230,9 +227,6 @@ void replication_stale_frame(struct replication *r,
                              struct replication_peer *peer,
                              const struct peer_frame *frame)
 {
-    if (!peer->stale.supported) {
-        return;
-    }
     if (frame->kind == PEER_FORGOTTEN) {
         take_forgotten(r, &peer->stale, &frame->vector);
     } else if (frame->kind == PEER_CHECK) {
@@ -311,7 +305,7 @@ static void send_check(struct replication *r)
     {
         struct replication_peer *peer = replication_peer_of(node);
 
-        peer->stale.awaited |= !s->open && peer->stale.supported;
+        peer->stale.awaited |= !s->open;
         if (peer->stale.awaited && replication_stale_tell(r, peer)) {
             (void)link_send(peer->link, &frame);
         }

@@ -60,8 +60,6 @@ struct replication_ask {
 
 /* The leases between us and one peer, in both directions. */
 struct replication_lease {
-    bool supported; /* false: the peer is of a release without them */
-
     /* Ours. Responses count for the requests from `awaited` to `number`. */
     bool asking;  /* urgently */
     bool refused; /* our last request for a long lease got a short one */
@@ -101,7 +99,6 @@ struct replication_lease {
 
 /* These two belong to replication_stale.c. */
 struct replication_stale_peer {
-    bool supported;          /* it has PEER_FEATURE_CHECKS */
     bool awaited;            /* it has not responded to the open CHECK */
     uint64_t stale_until_ms; /* it has sent a CHECK itself */
     struct vector forgotten; /* as it has announced */
@@ -142,14 +139,7 @@ struct replication_peer {
     uint64_t unproven_until_ms;
     struct replication_gap gaps[REPLICATION_GAPS_MAX]; /* not behind us */
     size_t gap_count;
-    bool blanks;          /* it has PEER_FEATURE_BLANKS */
-    bool ends;            /* it has PEER_FEATURE_ENDS */
-    bool engines;         /* it has PEER_FEATURE_ENGINES */
-    bool latest;          /* it has PEER_FEATURE_LATEST */
-    bool eager;           /* it has PEER_FEATURE_EAGER */
-    bool avoided;         /* we wait for another, and that was reported */
     bool told_partitions; /* `told` may list some */
-    bool outdated;        /* that was reported */
 
     /* What it wants of us: of each origin, up to where it was sent. */
     struct vector sent;
@@ -182,7 +172,6 @@ struct replication {
     size_t fetch_count;
     uint64_t fetch_after;  /* of the next ones */
     bool awaits;           /* see replication_await() */
-    bool absent;           /* see replication_absent() */
     struct buffer scratch; /* one EVENTS frame */
     uint64_t now_ms;       /* of the last call */
     struct replication_stale stale;
@@ -274,8 +263,7 @@ static inline bool replication_covers(const struct replication *r,
 /* replication_lease.c: leases and rounds. */
 
 void replication_lease_open(struct replication *r,
-                            struct replication_peer *peer,
-                            const struct peer_hello *hello);
+                            struct replication_peer *peer);
 void replication_lease_close(struct replication *r,
                              const struct replication_peer *peer);
 
@@ -439,19 +427,6 @@ struct replication_peer *replication_source_best(
     uint64_t origin,
     struct replication_peer *not_this);
 
-/* Whether the peer may have deleted values that follow what we have of the
- * origin, or have them without their versions. */
-bool replication_source_may_lack(const struct replication *r,
-                                 const struct replication_peer *peer,
-                                 uint64_t origin);
-
-/* A peer that keeps values and has what follows; NULL: there is none. */
-struct replication_peer *replication_source_with_values(
-    const struct replication *r, uint64_t origin);
-
-/* Whether no linked peer keeps values, while an absent member may. */
-bool replication_source_awaited(const struct replication *r);
-
 /* replication_stream.c: what a peer wants of us. */
 
 /* 0 if our log has an intact record of that event. RC_NOT_FOUND, RC_IO. */
@@ -520,29 +495,16 @@ void replication_repair_fetch(struct replication *r,
 void replication_repair_close(struct replication *r,
                               const struct replication_peer *peer);
 
-/* Add the record in a form that the peer can read. False: there is no room. */
-static inline bool replication_record_add(const struct replication_peer *peer,
-                                          const struct replication_record *r,
+/* False: there is no room. */
+static inline bool replication_record_add(const struct replication_record *r,
                                           struct peer_events_writer *writer)
 {
-    bool replaced = r->stand_in.len > 0 && !peer->blanks;
-    struct bytes bytes = replaced ? r->stand_in : r->bytes;
-    bool shorter = r->remove_version != NULL && !peer->latest && !replaced;
-    uint8_t *room;
+    uint8_t *room = peer_events_add(writer, r->bytes.len);
 
-    bytes.len -= shorter ? sizeof(uint64_t) : 0;
-    room = peer_events_add(writer, bytes.len);
-    if (room == NULL) {
-        return false;
+    if (room != NULL) {
+        memcpy(room, r->bytes.data, r->bytes.len);
     }
-    memcpy(room, bytes.data, bytes.len);
-    if (shorter) {
-        r->remove_version(room, bytes.len);
-    }
-    if (r->remove_end != NULL && !peer->ends && !replaced) {
-        r->remove_end(room, bytes.len);
-    }
-    return true;
+    return room != NULL;
 }
 
 #endif

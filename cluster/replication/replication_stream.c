@@ -130,7 +130,7 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
         w->sent_before = vector_get(&w->peer->sent, record->origin);
         w->first_place = record->place;
     }
-    if (!replication_record_add(w->peer, record, &w->writer)) {
+    if (!replication_record_add(record, &w->writer)) {
         return false;
     }
     (void)vector_set(&w->peer->sent, record->origin, record->sequence);
@@ -337,7 +337,6 @@ static bool walk(struct replication *r,
     struct vector have;
 
     check(peer->lease.introduced && !r->stale.active);
-    check(!partitions || peer->engines);
     if (r->has_partitions) {
         *w.next_place = larger(*w.next_place, first_place(r, peer, partitions));
     }
@@ -372,7 +371,7 @@ void replication_stream(struct replication *r, struct replication_peer *peer)
         return;
     }
     peer->at_end = walk(r, peer, false);
-    if (r->has_partitions && peer->engines) {
+    if (r->has_partitions) {
         (void)walk(r, peer, true);
     }
 }
@@ -389,8 +388,8 @@ void replication_stream_eager(struct replication *r,
     struct vector passed;
     struct vector after;
 
-    if (!peer->eager || !vector_knows(&eager->holders, peer->node) ||
-        !peer->at_end || !vector_knows(&peer->sent, origin) ||
+    if (!vector_knows(&eager->holders, peer->node) || !peer->at_end ||
+        !vector_knows(&peer->sent, origin) ||
         vector_get(&peer->sent, origin) != eager->predecessor ||
         eager->len > link_events_room(peer->link) || !may_stream(&w)) {
         return;
@@ -402,7 +401,7 @@ void replication_stream_eager(struct replication *r,
     peer_events_begin(&w.writer, origin, &r->scratch);
     peer_events_follow(&w.writer, &after);
     while (bytes_take_blob(&rest, &record.bytes)) {
-        check(replication_record_add(peer, &record, &w.writer));
+        check(replication_record_add(&record, &w.writer));
     }
     peer_events_end(&w.writer);
     if (link_send_events(

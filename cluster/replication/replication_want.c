@@ -300,40 +300,13 @@ void replication_want_close(struct replication *r,
     r->want_count = kept;
 }
 
-/* Ask a peer that keeps values instead of one that may have deleted some, or
- * wait for one. False: neither is needed or possible. */
-static bool avoid(struct replication *r, struct replication_want *want)
-{
-    struct replication_peer *peer = want->peer;
-    struct replication_peer *other;
-
-    if (peer->latest || !replication_source_may_lack(r, peer, want->origin)) {
-        return false;
-    }
-    other = replication_source_with_values(r, want->origin);
-    if (other != NULL) {
-        ask(r, r->now_ms, want->origin, other);
-        want->keep_to = vector_get(&other->have, want->origin);
-        return true;
-    }
-    if (!replication_source_awaited(r)) {
-        return false;
-    }
-    if (!peer->avoided) {
-        peer->avoided = true;
-        r->options.avoided(r->options.context, peer->node);
-    }
-    pause(want, r->now_ms);
-    return true;
-}
-
 bool replication_want_came(struct replication *r,
                            const struct replication_peer *peer,
                            uint64_t origin)
 {
     struct replication_want *want = find(r, origin);
 
-    if (want != NULL && (want->peer != peer || avoid(r, want))) {
+    if (want != NULL && want->peer != peer) {
         return false;
     }
     if (want != NULL) {
@@ -414,7 +387,7 @@ void replication_want_gap(struct replication *r,
                                                .from = told->from,
                                                .to = to});
     o->note_damaged(o->context, told);
-    if (want == NULL || want->peer != peer || avoid(r, want)) {
+    if (want == NULL || want->peer != peer) {
         return; /* who is asked now will say what it has */
     }
     other = replication_source_whole(r, told->origin, from, peer);

@@ -49,10 +49,10 @@ static void print_key(struct buffer *out,
     buffer_blob(out, bytes_of(key, 2 + count * HEX_LEN));
 }
 
-void resume_format_record(struct buffer *out,
-                          struct resume_version v,
-                          const struct vector *at,
-                          bool attached)
+static void print_record(struct buffer *out,
+                         struct resume_version v,
+                         const struct vector *at,
+                         bool attached)
 {
     const struct resume_record *r = &v.record;
     const uint64_t name[] = {
@@ -74,7 +74,7 @@ void resume_format_record(struct buffer *out,
     vector_put_entries(out, at->entries, at->count);
 }
 
-void resume_format_mark(struct buffer *out, const struct resume_mark *mark)
+static void print_mark(struct buffer *out, const struct resume_mark *mark)
 {
     check(mark->at != NULL);
     buffer_u64(out,
@@ -102,17 +102,7 @@ static bool take_hex(struct bytes *rest, uint64_t *ret)
     return bytes_take(rest, HEX_LEN, &digits) && text_hex_u64(digits, ret);
 }
 
-/* A peer passes on the marks of all nodes. The file names each one's source. */
-static struct resume_peer *source_of(struct resume_store *s,
-                                     struct resume_peer *from,
-                                     uint64_t node)
-{
-    return from == s->self ? resume_view_peer(s, node) : from;
-}
-
-static bool take_record(struct resume_store *s,
-                        struct resume_peer *from,
-                        struct format_entry e)
+static bool take_record(struct resume_store *s, struct format_entry e)
 {
     struct resume_version v = {.record.written_ms = event_sequence_ms(e.stamp),
                                .record.window_ms = s->file.window_ms,
@@ -137,18 +127,14 @@ static bool take_record(struct resume_store *s,
     }
     r->state = state;
     c = resume_merge(
-        s, v, &at, v.node == e.node ? source_of(s, from, v.node) : NULL);
-    if (from == s->self) {
-        c->push_edition = s->file.push_edition;
-        s->edition = larger(s->edition, c->push_edition);
-        s->file.push_edition = s->file.window_ms = 0;
-    }
+        s, v, &at, v.node == e.node ? resume_view_peer(s, v.node) : NULL);
+    c->push_edition = s->file.push_edition;
+    s->edition = larger(s->edition, c->push_edition);
+    s->file.push_edition = s->file.window_ms = 0;
     return true;
 }
 
-static bool take_mark(struct resume_store *s,
-                      struct resume_peer *from,
-                      struct format_entry e)
+static bool take_mark(struct resume_store *s, struct format_entry e)
 {
     struct bytes name = bytes_from(e.key, 2);
     uint64_t written_ms;
@@ -161,7 +147,7 @@ static bool take_mark(struct resume_store *s,
     }
     resume_copy_set_mark(
         s,
-        resume_copy_mark(source_of(s, from, e.node), owner, true),
+        resume_copy_mark(resume_view_peer(s, e.node), owner, true),
         written_ms,
         &at);
     return true;
@@ -206,44 +192,37 @@ static void take_other(struct resume_store *s, struct format_entry e)
     }
 }
 
-int resume_format_merge(struct resume_store *s,
-                        struct resume_peer *from,
-                        struct bytes piece)
+int resume_format_load(struct resume_store *s, struct bytes piece)
 {
     struct format_entry e;
+    bool holding = false;
 
-    from->holding = false;
+    s->file.loading = true;
     while (piece.len > 0) {
         if (!take_entry(&piece, &e)) {
             return RC_MALFORMED;
         }
         if (e.stamp != 0 && bytes_starts_with(e.key, bytes_text("=s")) &&
-            take_record(s, from, e)) {
+            take_record(s, e)) {
             continue;
         }
-        from->holding |= bytes_equal_text(e.key, "~more");
+        holding |= bytes_equal_text(e.key, "~more");
         if (bytes_starts_with(e.key, bytes_text("=m"))) {
-            print_entry(&from->held, e);
-        } else if (from == s->self) {
+            print_entry(&s->file.held, e);
+        } else {
             take_other(s, e);
         }
     }
-    if (from->holding || from->held.overflowed) {
-        return from->held.overflowed ? RC_TOO_LARGE : 0;
+    if (holding || s->file.held.overflowed) {
+        return s->file.held.overflowed ? RC_TOO_LARGE : 0;
     }
-    for (piece = buffer_view(&from->held); take_entry(&piece, &e);) {
-        if (!take_mark(s, from, e) && from == s->self) {
+    for (piece = buffer_view(&s->file.held); take_entry(&piece, &e);) {
+        if (!take_mark(s, e)) {
             take_other(s, e);
         }
     }
-    buffer_done(&from->held);
+    buffer_done(&s->file.held);
     return 0;
-}
-
-int resume_format_load(struct resume_store *s, struct bytes piece)
-{
-    s->file.loading = true;
-    return resume_format_merge(s, s->self, piece);
 }
 
 /* The owners of this node's last run have ended. */
@@ -292,8 +271,7 @@ static void save_record(struct resume_store *s,
     if (c->push_edition != 0) {
         print_note(out, "~e", c->push_edition);
     }
-    resume_format_record(
-        out, v, &at, c->mark != NULL && c->mark->source->id == v.node);
+    print_record(out, v, &at, c->mark != NULL && c->mark->source->id == v.node);
 }
 
 static void save_peer(struct resume_store *s,
@@ -306,7 +284,7 @@ static void save_peer(struct resume_store *s,
             list_entry(node, struct resume_mark, node);
 
         if (m->edition > s->file.synced && m->attached > 0) {
-            resume_format_mark(out, m);
+            print_mark(out, m);
         }
     }
     if (p->member) {

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Format 1 of the resume state, for the file and for links to 0.17.0. A piece
- * has entries as registry_news() gives them, with numbers in hex:
+/* Format 1 of the file with the resume state. A piece has
+ * entries as registry_news() gives them, with numbers in hex:
  *
  *     =format/N                               the version of the others
  *     =s PRINCIPAL SUBSCRIPTION CLAIM OWNER   a record, or its removal
  *         u8 state, u64 first claim, u64 time written, u64 window, position
  *     =m OWNER                                a mark
  *         u64 time written, position
- *     =q OWNER CLAIM                          a question of 0.17.0; ignored
+ *     =q OWNER CLAIM                          only in old files; ignored
  *
  * A position is u64 origin and u64 sequence for each entry. The lowest bit of
  * an entry's node says that the record is not attached to its mark.
  *
- * A *note* is an entry with stamp 0, no value, and a number as its node. 0.17.0
- * skips notes, so it can open the file.
+ * A *note* is an entry with stamp 0, no value, and a number as its node.
  *
  *     ~more     the marks of this piece wait for the records of the next
  *     ~w, ~e    the window of the next removal; the next record's edition

@@ -52,7 +52,7 @@ static void send_item(struct resume_peer *p,
 {
     uint64_t little[FIELDS_MAX];
 
-    check(p->member && count <= FIELDS_MAX);
+    check(count <= FIELDS_MAX);
     buffer_u32(&p->out, (uint32_t)(1 + count * sizeof(*fields)));
     buffer_u8(&p->out, (uint8_t)kind);
     for (size_t i = 0; i < count; i++) {
@@ -66,7 +66,6 @@ static void send_position(struct resume_peer *p, const struct vector *at)
 {
     struct bytes raw = bytes_of(at->entries, at->count * sizeof(*at->entries));
 
-    check(p->member);
     if (!bytes_equal(raw, buffer_view(&p->sent_at))) {
         buffer_clear(&p->sent_at);
         buffer_append(&p->sent_at, raw);
@@ -76,22 +75,13 @@ static void send_position(struct resume_peer *p, const struct vector *at)
     }
 }
 
-static void send_record(struct resume_store *s,
-                        struct resume_peer *p,
+static void send_record(struct resume_peer *p,
                         const struct resume_copy *c,
                         bool attached)
 {
-    CLEANUP(buffer_done) struct buffer entry = {.cap = RESUME_PIECE_BYTES};
     struct vector at;
     struct resume_version v = resume_copy_read(c, &at);
 
-    if (!p->member) {
-        /* There, the copy that still follows its mark must win. */
-        v.stamp -= v.node != s->self->id && resume_record_is_open(&v.record);
-        resume_format_record(&entry, v, &at, attached);
-        buffer_blob(&p->out, buffer_view(&entry));
-        return;
-    }
     send_position(p, &at);
     resume_item(p,
                 RESUME_ITEM_RECORD,
@@ -112,16 +102,9 @@ static void send_record(struct resume_store *s,
 
 static void send_mark(struct resume_peer *p, const struct resume_mark *mark)
 {
-    CLEANUP(buffer_done) struct buffer entry = {.cap = RESUME_PIECE_BYTES};
-
     check(mark->at != NULL);
-    if (p->member) {
-        send_position(p, mark->at);
-        resume_item(p, RESUME_ITEM_MARK, mark->owner, mark->written_ms);
-    } else {
-        resume_format_mark(&entry, mark);
-        buffer_blob(&p->out, buffer_view(&entry));
-    }
+    send_position(p, mark->at);
+    resume_item(p, RESUME_ITEM_MARK, mark->owner, mark->written_ms);
 }
 
 /* Begin behind what the peer has, or start over if that is not enough. */
@@ -141,7 +124,7 @@ static void begin_stream(struct resume_store *s,
     p->restarts = p->caught_up = false;
     p->owes_synced = true;
     resume_copy_rewind(s, &p->place);
-    if (p->synced == 0 && p->member) {
+    if (p->synced == 0) {
         send_item(p, RESUME_ITEM_RESET, NULL, 0);
     }
 }
@@ -156,9 +139,9 @@ static bool is_due(const struct resume_store *s,
         /* A stream that starts over has all that no linked writer sends. */
         return p->synced == 0 &&
                (c->mark == NULL || !c->mark->source->linked) &&
-               (!p->member || resume_homes_include(s, v, p->id));
+               resume_homes_include(s, v, p->id);
     }
-    if (!p->member || c->notify == p->id || c->notify == RESUME_NOTIFY_ALL) {
+    if (c->notify == p->id || c->notify == RESUME_NOTIFY_ALL) {
         return true;
     }
     /* Another node's version goes to the homes of any that it has replaced. */
@@ -181,7 +164,7 @@ static void catch_up(struct resume_store *s, struct resume_peer *p)
             p->owes_synced = true;
         }
     }
-    if (p->owes_synced && p->member) {
+    if (p->owes_synced) {
         resume_item(p, RESUME_ITEM_SYNCED, s->stream, s->edition, s->view);
     }
     p->synced = s->edition;
@@ -213,35 +196,25 @@ static bool fill_stream(struct resume_store *s, struct resume_peer *p)
             return false;
         }
         if (is_due(s, p, c)) {
-            send_record(s,
-                        p,
+            send_record(p,
                         c,
                         c->mark != NULL && c->mark->source == s->self &&
-                            (!p->member ||
-                             resume_homes_include(s, &c->version, p->id)));
+                            resume_homes_include(s, &c->version, p->id));
             p->owes_synced = true;
         }
     }
     return true;
 }
 
-struct resume_peer *resume_link_open(struct resume_store *s,
-                                     uint64_t node,
-                                     bool homes)
+struct resume_peer *resume_link_open(struct resume_store *s, uint64_t node)
 {
     struct resume_peer *p;
 
     resume_lock(s);
     p = resume_view_peer(s, node);
     resume_view_unlink(s, p);
-    p->member = homes;
-    p->linked = p->due = true;
-    if (homes) {
-        resume_item(p, RESUME_ITEM_OPEN, p->stream, p->edition);
-    } else {
-        resume_copy_detach(s, p, true);
-        begin_stream(s, p, 0, 0);
-    }
+    p->member = p->linked = p->due = true;
+    resume_item(p, RESUME_ITEM_OPEN, p->stream, p->edition);
     resume_view_update(s);
     resume_wake_links(s);
     resume_unlock(s);
@@ -251,11 +224,7 @@ struct resume_peer *resume_link_open(struct resume_store *s,
 void resume_link_close(struct resume_store *s, struct resume_peer *p)
 {
     resume_lock(s);
-    if (p->member) {
-        resume_view_unlink(s, p);
-    } else {
-        resume_view_remove(s, p);
-    }
+    resume_view_unlink(s, p);
     resume_wake_links(s);
     resume_unlock(s);
 }
@@ -375,11 +344,10 @@ int resume_link_receive(struct resume_store *s,
 {
     struct bytes item;
     uint8_t kind;
-    int rc;
+    int rc = 0;
 
     resume_lock(s);
-    rc = p->member ? 0 : resume_format_merge(s, p, frame);
-    while (p->member && rc == 0 && frame.len > 0) {
+    while (rc == 0 && frame.len > 0) {
         if (!bytes_take_blob(&frame, &item) || !bytes_take_u8(&item, &kind) ||
             !take_item(s, p, kind, item)) {
             rc = RC_MALFORMED;
@@ -432,7 +400,7 @@ static void respond(struct resume_store *s, struct resume_peer *p)
             if ((kind == RESUME_ITEM_QUERY_SIBLINGS &&
                  p->out.len < p->out.cap / 2) ||
                 c->version.record.key.subscription == key.subscription) {
-                send_record(s, p, c, false);
+                send_record(p, c, false);
             }
         }
     }
@@ -450,7 +418,7 @@ static bool fill(struct resume_store *s, struct resume_peer *p)
     uint64_t complete = resume_homes_complete(s);
 
     check(p->queries_sent <= count);
-    if (p->member && complete != p->complete_sent) {
+    if (complete != p->complete_sent) {
         p->complete_sent = complete;
         resume_item(p, RESUME_ITEM_COMPLETE, complete);
     }
@@ -483,7 +451,7 @@ bool resume_link_next(struct resume_store *s,
     check(!p->out.overflowed);
     rest = buffer_view(&p->out);
     while (out->len < RESUME_PIECE_BYTES && bytes_take_blob(&rest, &item)) {
-        (p->member ? buffer_blob : buffer_append)(out, item);
+        buffer_blob(out, item);
     }
     p->due |= rest.len > 0;
     buffer_consume(&p->out, p->out.len - rest.len);
@@ -493,11 +461,6 @@ bool resume_link_next(struct resume_store *s,
     p->paced = false;
     resume_unlock(s);
     return out->len > 0 || p->due;
-}
-
-bool resume_link_is_loading(const struct resume_peer *p)
-{
-    return p->holding;
 }
 
 bool resume_link_hand_on(struct resume_store *s, uint64_t now_ms)

@@ -3,10 +3,7 @@
  *
  * A new link continues where the last one ended, also after a restart of either
  * node. A busy node gathers changes and queries for a few milliseconds, so the
- * number of its frames grows neither with its clients nor with its peers.
- *
- * A peer without `homes` runs 0.17.0 or earlier, and holds every record. It
- * exchanges them in format 1 (resume_format.h), and takes no queries. */
+ * number of its frames grows neither with its clients nor with its peers. */
 #ifndef CLUSTER_RESUME_RESUME_LINK_H
 #define CLUSTER_RESUME_RESUME_LINK_H
 
@@ -16,9 +13,7 @@ struct resume_peer;
 struct resume_store;
 
 /* The result is valid until resume_link_close(). */
-struct resume_peer *resume_link_open(struct resume_store *s,
-                                     uint64_t node,
-                                     bool homes);
+struct resume_peer *resume_link_open(struct resume_store *s, uint64_t node);
 void resume_link_close(struct resume_store *s, struct resume_peer *p);
 
 /* Take the content of a frame. RC_MALFORMED, RC_TOO_LARGE. */
@@ -40,9 +35,6 @@ bool resume_link_is_paused(const struct resume_store *s);
 bool resume_link_next(struct resume_store *s,
                       struct resume_peer *p,
                       struct buffer *out);
-
-/* Whether a peer that takes no queries is in the middle of its records. */
-bool resume_link_is_loading(const struct resume_peer *p);
 
 /* For a node that stops: whether its peers have been sent all. */
 bool resume_link_hand_on(struct resume_store *s, uint64_t now_ms);

@@ -50,8 +50,7 @@ uint64_t resume_lookup_begin(struct resume_store *s,
     {
         struct resume_peer *p = resume_peer_at(node);
 
-        if (p->linked && p->member &&
-            p->queries.len + sizeof(q) <= p->queries.cap &&
+        if (p->linked && p->queries.len + sizeof(q) <= p->queries.cap &&
             (all || resume_homes_ranks(s, key, p->id, 0, RESUME_HOMES + 1))) {
             buffer_append(&p->queries, bytes_of(&q, sizeof(q)));
             resume_wake_links(s);

@@ -86,7 +86,7 @@ struct resume_query {
 struct resume_peer {
     struct list node;
     uint64_t id;
-    bool member; /* of the view; a linked peer that is none runs 0.17.0 */
+    bool member; /* of the view; only the file names other peers */
     bool linked;
     uint64_t unlinked_ms; /* 0 until the first tick without a link */
     struct list marks;
@@ -113,10 +113,8 @@ struct resume_peer {
     struct buffer queries;  /* struct resume_query; they await a response */
     size_t queries_sent;    /* of those */
     struct buffer requests; /* the peer's queries */
-    struct buffer held;     /* marks in format 1 that await their records */
-    bool holding;
-    bool paced; /* its next frame counts against the rate */
-    bool due;   /* only the hub's thread uses it */
+    bool paced;             /* its next frame counts against the rate */
+    bool due;               /* only the hub's thread uses it */
 };
 
 struct resume_store {
@@ -171,8 +169,9 @@ struct resume_store {
         uint64_t passed; /* the edition at that place, or of a rewrite */
         uint64_t synced;
         uint64_t saved;
-        bool used;     /* there has been something to save */
-        bool saving;   /* a save has begun and not succeeded */
+        bool used;          /* there has been something to save */
+        bool saving;        /* a save has begun and not succeeded */
+        struct buffer held; /* marks that await their records */
         bool outdated; /* it lacks a change that is no longer in the list */
         _Atomic enum resume_store_unsaved unsaved;
         struct buffer unknown; /* entries of a later release */
@@ -323,15 +322,5 @@ void resume_view_remove(struct resume_store *s, struct resume_peer *p);
 /* Call it after members were added or removed. */
 void resume_view_update(struct resume_store *s);
 void resume_view_tick(struct resume_store *s, uint64_t now_ms);
-
-/* resume_format.c: entries of format 1, for a link to 0.17.0. */
-void resume_format_record(struct buffer *out,
-                          struct resume_version v,
-                          const struct vector *at,
-                          bool attached);
-void resume_format_mark(struct buffer *out, const struct resume_mark *mark);
-int resume_format_merge(struct resume_store *s,
-                        struct resume_peer *from,
-                        struct bytes piece);
 
 #endif

@@ -94,7 +94,6 @@ void resume_record_siblings(struct resume_store *s,
     resume_unlock(s);
 }
 
-/* An owner on 0.17.0 gets no question, so its client counts as connected. */
 void resume_record_ask(struct resume_store *s,
                        struct resume_key key,
                        uint64_t asker)
@@ -103,8 +102,7 @@ void resume_record_ask(struct resume_store *s,
 
     resume_lock(s);
     c = resume_copy_find(s, key);
-    if (c != NULL && c->version.asked <= c->version.answered &&
-        (c->mark == NULL || c->mark->source->member)) {
+    if (c != NULL && c->version.asked <= c->version.answered) {
         c->version.asked = larger(asker, c->version.answered + 1);
         s->stat.notices += c->version.node == s->self->id;
         resume_copy_push(s, c, c->version.node);

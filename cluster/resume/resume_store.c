@@ -27,11 +27,11 @@ struct resume_store *resume_store_new(uint64_t node,
     list_init(&s->expired);
     list_init(&s->peers);
     list_init(&s->former.marks);
-    s->former.member = true; /* see resume_record_ask() */
     list_init(&s->changes);
     list_push_back(&s->changes, &s->oldest.node);
     list_push_back(&s->changes, &s->file.place.node);
     buffer_init(&s->file.unknown, SIZE_MAX / 4);
+    buffer_init(&s->file.held, SIZE_MAX / 4);
     s->self = resume_view_peer(s, node);
     s->self->member = true;
     resume_view_update(s);
@@ -54,6 +54,7 @@ void resume_store_free(struct resume_store *s)
         resume_view_remove(s, resume_peer_at(node));
     }
     buffer_done(&s->file.unknown);
+    buffer_done(&s->file.held);
     heap_done(&s->reviews);
     map_done(&s->principals);
     free(s->slots);

@@ -12,7 +12,7 @@ struct resume_store;
 /* An owner with subscriptions writes its mark at least this often. */
 #define RESUME_RECORD_HEARTBEAT_MS 30000
 
-/* It rewrites each open record this often, which 0.17.0 requires. */
+/* It rewrites each open record this often. */
 #define RESUME_RECORD_RENEW_MS (UINT64_C(24) * 3600 * 1000)
 
 /* While there is room, an expired record stays at least this long, so that a

@@ -35,12 +35,8 @@ struct resume_peer *resume_view_peer(struct resume_store *s, uint64_t node)
 
 void resume_view_unlink(struct resume_store *s, struct resume_peer *p)
 {
-    struct buffer *buffers[] = {&p->out,
-                                &p->sent_at,
-                                &p->heard_at,
-                                &p->queries,
-                                &p->requests,
-                                &p->held};
+    struct buffer *buffers[] = {
+        &p->out, &p->sent_at, &p->heard_at, &p->queries, &p->requests};
 
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++) {
         buffer_done(buffers[i]);

@@ -328,9 +328,9 @@ static void relink(struct roster *r, uint64_t node, uint64_t until_ms, bool ask)
     guard_unlock(&r->guard, false);
 }
 
-void roster_linked(struct roster *r, uint64_t node, bool compares)
+void roster_linked(struct roster *r, uint64_t node)
 {
-    relink(r, node, MOMENT_NEVER, compares);
+    relink(r, node, MOMENT_NEVER, true);
 }
 
 void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms)

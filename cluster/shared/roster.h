@@ -108,9 +108,8 @@ bool roster_look(struct roster *r,
 void roster_changes(struct roster *r, struct buffer *ret);
 void roster_stop_changes(struct roster *r);
 
-/* What follows is the hub's. A link to `node` has opened, or has ended.
- * `compares`: both nodes have PEER_FEATURE_COMPARES. */
-void roster_linked(struct roster *r, uint64_t node, bool compares);
+/* What follows is the hub's. A link to `node` has opened, or has ended. */
+void roster_linked(struct roster *r, uint64_t node);
 void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
 
 /* The seats of a node without a link count no longer than that. */

@@ -58,7 +58,7 @@ static bool unpack_hello(const void *from, struct peer_frame *ret)
     hello->node = message->node;
     hello->run = message->run;
     hello->wall_ms = message->wall_ms;
-    hello->features = message->features;
+    hello->too_old = (message->features & PEER_FEATURES) != PEER_FEATURES;
     hello->floor = message->floor;
     hello->url_count = message->n_urls;
     for (size_t i = 0; i < message->n_urls; i++) {
@@ -316,7 +316,7 @@ uint32_t peer_version_common(const struct peer_hello *a,
                              const struct peer_hello *b)
 {
     uint32_t version = a->version < b->version ? a->version : b->version;
+    bool shared = version >= a->version_least && version >= b->version_least;
 
-    return version >= a->version_least && version >= b->version_least ? version
-                                                                      : 0;
+    return shared && !a->too_old && !b->too_old ? version : 0;
 }

@@ -46,7 +46,7 @@
 enum peer_kind {
     PEER_SKIPPED = 0, /* not on the wire: of a kind that is not known here */
     PEER_HELLO = 1,   /* the first frame of each side, once */
-    PEER_HAVE = 2,    /* this is on my disk */
+    PEER_HAVE = 2,    /* this is on my disk; 0 withdraws a partition */
     PEER_WANT = 3,    /* send me these origins' events, and go on */
     PEER_STOP = 4,    /* send me these origins' events no more */
     PEER_EVENTS = 5,
@@ -79,42 +79,10 @@ enum peer_kind {
     PEER_KIND_END,       /* not on the wire: behind the last */
 };
 
-/* In HELLO: the sender responds to ASK, and to SYNC. */
-#define PEER_FEATURE_LEASES UINT64_C(1)
-#define PEER_FEATURE_SYNC UINT64_C(2)
-
-/* In HELLO: the sender can store an engine's events. Only such a peer is told
- * of partitions. In a HAVE to it, the sequence 0 withdraws a partition. */
-#define PEER_FEATURE_ENGINES UINT64_C(4)
-
-/* In HELLO: the sender responds to SURVEY. */
-#define PEER_FEATURE_SURVEYS UINT64_C(8)
-
-/* It reads blank records. Any other peer gets stand-ins for them. */
-#define PEER_FEATURE_BLANKS UINT64_C(16)
-
-/* It reads records that end a stream. Any other peer gets them unmarked. */
-#define PEER_FEATURE_ENDS UINT64_C(32)
-
-/* It honors `keep = latest`, and reads records that have a version. */
-#define PEER_FEATURE_LATEST UINT64_C(64)
-
-/* It runs 0.18.0 or later, and announces its release in the registry. */
-#define PEER_FEATURE_RELEASE UINT64_C(128)
-
-/* It responds to CHECK. */
-#define PEER_FEATURE_CHECKS UINT64_C(256)
-
-/* It responds to COMPARE. Two such nodes send MEMBERS twice: when the link
- * opens, and behind the state that they had then. Others send only the second.
- * They also skip the seats that the other has (cluster/shared/roster.h). */
-#define PEER_FEATURE_COMPARES UINT64_C(512)
-
-/* Its RESUMES frames to such a peer have the items of resume_private.h. */
-#define PEER_FEATURE_HOMES UINT64_C(1024)
-
-/* It accepts events that their node has yet to write (base/event/order.h). */
-#define PEER_FEATURE_EAGER UINT64_C(2048)
+/* The bits of `features` that every HELLO has. Each stands for a part of the
+ * protocol that was added to version 2. The previous release reads them, and a
+ * peer that lacks one is too old for a link. */
+#define PEER_FEATURES UINT64_C(0xfff)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -124,8 +92,8 @@ struct peer_hello {
     uint64_t node; /* its origin */
     uint64_t run;  /* random, new at each start */
     uint64_t wall_ms;
-    uint64_t features; /* the bits defined above */
-    uint64_t floor;    /* of `have`; 0 from a release before 0.15.0 */
+    bool too_old;   /* it lacks one of PEER_FEATURES; only a reader sets it */
+    uint64_t floor; /* of `have` */
     struct bytes name; /* UTF-8, for people; may be empty */
     size_t url_count;  /* where clients reach it */
     struct bytes urls[PEER_URLS_MAX];
@@ -146,8 +114,8 @@ struct peer_gap {
     uint64_t origin;
     uint64_t from;
     uint64_t to;
-    struct hole_values damaged; /* an older release names none */
-    struct gone_spaces spaces;  /* likewise */
+    struct hole_values damaged;
+    struct gone_spaces spaces;
 };
 
 /* Of `origin`, the events after `after` up to and with `until`. */
@@ -162,9 +130,7 @@ struct peer_lease {
     bool urgent;     /* ASK: respond now; else together with the next HAVE */
     uint64_t links;  /* a digest of the sender and its peers; 0: not given */
 
-    /* The length that is wanted or granted. 0: the sender's release knows only
-     * ORDER_LEASE_MS. */
-    uint32_t lease_ms;
+    uint32_t lease_ms; /* the length that is wanted or granted */
 
     /* GRANT: the last event of the asking node's two-copy origin that the
      * sender has stored or may still store; 0: not given. */

@@ -76,7 +76,7 @@ static void pack_hello(const struct peer_frame *frame, struct buffer *out)
     message.node = hello->node;
     message.run = hello->run;
     message.wall_ms = hello->wall_ms;
-    message.features = hello->features;
+    message.features = PEER_FEATURES;
     message.floor = hello->floor;
     message.name = field_of(hello->name, PEER_NAME_BYTES_MAX);
     message.n_urls = hello->url_count;

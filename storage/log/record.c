@@ -171,42 +171,6 @@ struct bytes record_encode_blank(const struct record *record,
     return bytes_of(out, record_len(&event));
 }
 
-struct bytes record_encode_stand_in(const struct record *record,
-                                    uint8_t out[RECORD_BLANK_BYTES_MAX])
-{
-    struct event event = {.origin = record->origin,
-                          .sequence = record->sequence,
-                          .predecessor = record->predecessor,
-                          .channel = record->channel,
-                          .gone = true};
-
-    if (!record->gone) {
-        event.channel.len = 1 + event_namespace(record->channel).len;
-    }
-    record_encode(&event, out);
-    return bytes_of(out, record_len(&event));
-}
-
-static void remove_flag(uint8_t *record, size_t len, unsigned flag)
-{
-    size_t body_len = len - RECORD_CHECKSUM_BYTES;
-
-    check(len > RECORD_OVERHEAD_BYTES);
-    record[RECORD_FLAGS_OFFSET] &= (uint8_t)~flag;
-    (void)put_u64(record + body_len, hash_checksum(bytes_of(record, body_len)));
-}
-
-void record_remove_end(uint8_t *record, size_t len)
-{
-    remove_flag(record, len, RECORD_FLAG_END);
-}
-
-/* The checksum takes the version's place. */
-void record_remove_version(uint8_t *record, size_t len)
-{
-    remove_flag(record, len, RECORD_FLAG_TIME);
-}
-
 /* Split the checksum off the end and compare it; `body` is what is before. */
 static bool checksum_fits(struct bytes bytes, struct bytes *ret_body)
 {

@@ -86,19 +86,6 @@ struct bytes record_encode_blank(const struct record *record,
                                  enum event_blank blank,
                                  uint8_t out[RECORD_BLANK_BYTES_MAX]);
 
-/* Write a plain stand-in for a blank record, which releases before log format 5
- * can read. Returns a view of it. */
-struct bytes record_encode_stand_in(const struct record *record,
-                                    uint8_t out[RECORD_BLANK_BYTES_MAX]);
-
-/* Remove the end mark from an intact record, so that releases before log format
- * 6 can read it. */
-void record_remove_end(uint8_t *record, size_t len);
-
-/* Make a record without a version, for releases before log format 7, from all
- * but the last 8 bytes of an intact one that has it. */
-void record_remove_version(uint8_t *record, size_t len);
-
 static inline bool record_has_version(const struct record *record)
 {
     return record->time_ms > 0 && !event_is_engine(record->sequence);

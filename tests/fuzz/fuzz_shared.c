@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     check(count == registry_count(registry, ""));
     for (int i = 0; i < 2; i++) {
-        roster_linked(roster, 16, true);
+        roster_linked(roster, 16);
         (void)roster_merge(roster, 16, news);
     }
     registry_free(registry);

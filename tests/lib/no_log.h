@@ -46,11 +46,6 @@ static inline void no_log_range(void *context,
     tap_check(false);
 }
 
-static inline bool no_log_keeps_values(void *context)
-{
-    return false;
-}
-
 static inline struct order_request no_log_request(
     void *context, struct order_eager **ret_eager)
 {
@@ -71,8 +66,11 @@ static inline bool no_log_wants_partition(void *context, uint64_t origin)
     return true;
 }
 
-static inline void no_log_outdated(void *context, uint64_t node)
+static inline void no_log_forgotten(void *context,
+                                    const struct vector *heard,
+                                    struct vector *ret)
 {
+    ret->count = 0;
 }
 
 static inline void no_log_opened(void *context,
@@ -103,14 +101,13 @@ static inline struct replication_options no_log(void *context)
                                         .forked = no_log_range,
                                         .visible = no_log_vector,
                                         .base = no_log_vector,
-                                        .keeps_values = no_log_keeps_values,
                                         .request = no_log_request,
                                         .received = no_log_received,
                                         .find_damaged = no_log_find_damaged,
                                         .note_damaged = no_log_note_damaged,
                                         .wants_partition =
                                             no_log_wants_partition,
-                                        .outdated = no_log_outdated,
+                                        .forgotten = no_log_forgotten,
                                         .opened = no_log_opened,
                                         .holes = no_log_holes};
 }

@@ -23,7 +23,6 @@ static void check_lease(const struct replication *r,
     check(l->awaited <= l->number + 1);
     check(l->number + 1 - l->awaited <= REPLICATION_ASKS_MAX);
     check(!l->asking || l->awaited <= l->number);
-    check(l->supported || l->number == 0);
     check(l->lease_ms <= ORDER_LEASE_MS_MAX);
     check(l->epoch <= r->epoch && l->opened_epoch <= r->epoch);
     check(l->granted_epoch == 0 ||
@@ -42,7 +41,6 @@ static void check_peer(const struct replication *r,
     }
     check(vector_covers(&r->have, &peer->told));
     check(r->stale.active || peer->stale.lacked.count == 0);
-    check(peer->stale.supported || !peer->stale.awaited);
     check_lease(r, &peer->lease);
 }
 

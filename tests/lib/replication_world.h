@@ -42,15 +42,13 @@ struct node {
     uint64_t got[RECORDS_MAX]; /* sequences, to fill it */
     size_t got_count;
     unsigned fetches; /* it was asked */
-    bool deaf;        /* it answers no FETCH, as an older node */
+    bool deaf;        /* it answers no FETCH */
 
-    bool outdated;           /* it lacks PEER_FEATURE_ENGINES */
-    bool no_source;          /* it wants no new partition */
-    unsigned outdated_peers; /* that it has reported */
-    unsigned wants;          /* WANT frames that it got */
-    unsigned gaps;           /* and GAP frames */
-    bool expected;           /* events came that wait for others */
-    bool follows;            /* the last frame named events that precede it */
+    bool no_source; /* it wants no new partition */
+    unsigned wants; /* WANT frames that it got */
+    unsigned gaps;  /* and GAP frames */
+    bool expected;  /* events came that wait for others */
+    bool follows;   /* the last frame named events that precede it */
 
     struct order_request request; /* of its committer */
     struct order_eager *eager;
@@ -63,7 +61,6 @@ struct world {
     size_t count;
     uint64_t now_ms;
     size_t inflight_max;
-    uint64_t features; /* in each HELLO */
 };
 
 static inline uint64_t id(size_t node)
@@ -280,12 +277,6 @@ static inline bool world_wants_partition(void *context, uint64_t origin)
     return !((const struct node *)context)->no_source;
 }
 
-static inline void world_outdated(void *context, uint64_t node)
-{
-    (void)node;
-    ((struct node *)context)->outdated_peers++;
-}
-
 static inline struct replication_options world_options(struct world *w,
                                                        size_t i)
 {
@@ -301,7 +292,6 @@ static inline struct replication_options world_options(struct world *w,
     options.skip = world_skip;
     options.forked = world_forked;
     options.wants_partition = world_wants_partition;
-    options.outdated = world_outdated;
     options.holes = world_holes;
     options.repair = world_repair;
     return options;
@@ -370,12 +360,10 @@ static inline struct link *new_link(struct world *w, size_t from, size_t to)
                                .version_least = PEER_VERSION_LEAST,
                                .node = id(from),
                                .run = 1,
-                               .features = w->features,
                                .have = w->nodes[from].have};
     uint8_t psk[HANDSHAKE_PSK_BYTES] = {1};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES] = {(uint8_t)(1 + from)};
 
-    hello.features |= w->nodes[from].outdated ? 0 : PEER_FEATURE_ENGINES;
     vector_remove(&hello.have, VECTOR_FLOOR);
     w->nodes[from].cables[to].told = hello.have;
     return link_new(from < to ? HANDSHAKE_INITIATOR : HANDSHAKE_RESPONDER,
@@ -405,17 +393,9 @@ static inline int world_on_frame(void *context, const struct peer_frame *frame)
     f->node->fetches += frame->kind == PEER_FETCH;
     f->node->wants += frame->kind == PEER_WANT;
     f->node->gaps += frame->kind == PEER_GAP;
-    if (f->node->outdated && frame->kind == PEER_HAVE) {
-        for (size_t i = 0; i < frame->vector.count; i++) {
-            tap_check(!event_is_engine(frame->vector.entries[i].sequence));
-        }
-    }
     if (frame->kind == PEER_HELLO) {
         struct peer_hello hello = frame->hello;
 
-        if (f->node->outdated) { /* it skips their field */
-            vector_remove_partitions(&hello.have);
-        }
         f->cable->peer = replication_open(f->node->replication,
                                           f->world->now_ms,
                                           f->cable->link,

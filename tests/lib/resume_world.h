@@ -42,10 +42,8 @@ static inline void homes_link(struct homes *h, size_t a, size_t b)
 {
     if (a != b && h->nodes[a].store != NULL && h->nodes[b].store != NULL &&
         h->nodes[a].peers[b] == NULL) {
-        h->nodes[a].peers[b] =
-            resume_link_open(h->nodes[a].store, 8 + 8 * b, true);
-        h->nodes[b].peers[a] =
-            resume_link_open(h->nodes[b].store, 8 + 8 * a, true);
+        h->nodes[a].peers[b] = resume_link_open(h->nodes[a].store, 8 + 8 * b);
+        h->nodes[b].peers[a] = resume_link_open(h->nodes[b].store, 8 + 8 * a);
     }
 }
 

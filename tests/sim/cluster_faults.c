@@ -369,7 +369,6 @@ static const struct {
     [FAULTS_READERS] = {"readers", 8},
     [FAULTS_VALUES] = {"values", 6},
     [FAULTS_DISTANCE] = {"distance", 3},
-    [FAULTS_OLD_PEERS] = {"old-peers", 8},
     [FAULTS_ONE_CHANNEL] = {"one-channel", 6},
     [FAULTS_FOLD] = {"fold", 2},
     [FAULTS_UNCONFIRMED] = {"unconfirmed", 8},

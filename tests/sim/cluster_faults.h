@@ -28,7 +28,6 @@ enum {
     FAULTS_READERS,  /* cluster_reader.h */
     FAULTS_VALUES,   /* cluster_latest.h; implies resume */
     FAULTS_DISTANCE, /* cluster_distance.h */
-    FAULTS_OLD_PEERS,   /* some processes have an earlier release's leases */
     FAULTS_ONE_CHANNEL, /* publishers share a channel, which tests its order */
     FAULTS_FOLD,        /* cluster_fold.h; only with replaced nodes */
     FAULTS_UNCONFIRMED, /* there is a sink, and it has unconfirmed_after */

@@ -52,10 +52,6 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
         .issuers = &n->disk.issuers,
     };
 
-    if (w->old_peers) {
-        n->old_peer = world_below(w, 3) == 0;
-    }
-    options.settings.fixed_leases = n->old_peer;
     n->hub = hub_new(&options, world_moment(w, n->index));
 }
 

@@ -366,7 +366,6 @@ static void add_features(struct sim *sim)
     clients->compression = faults_has(f, FAULTS_COMPRESSION);
     clients->one_channel = faults_has(f, FAULTS_ONE_CHANNEL);
     sim->world.rules_change = faults_has(f, FAULTS_NAMESPACES);
-    sim->world.old_peers = faults_has(f, FAULTS_OLD_PEERS);
     bridge_init(&sim->bridge,
                 &sim->check,
                 seed,

@@ -123,7 +123,6 @@ struct world_node {
     struct gossip_address address;
     bool has_disk; /* it has run before */
     bool left;
-    bool old_peer;         /* it has the fixed leases of an earlier release */
     bool distrusts;        /* its configuration is without the stolen issuer */
     uint64_t distrusts_ms; /* since when */
     struct disk disk;
@@ -239,7 +238,6 @@ struct world {
     bool keeps_values;   /* cluster_latest.h */
     bool evicts;         /* a budget limits each log, instead of a count */
     bool ages;           /* WORLD_LOG_AGE_MS and WORLD_VALUE_AGE_MS apply */
-    bool old_peers;      /* a node that starts may be one */
     bool source_is_read; /* each of its clients has once caught up */
     bool rules_change;   /* when a node starts */
     uint64_t rules_random;

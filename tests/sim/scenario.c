@@ -233,7 +233,6 @@ static void begin(struct sim *sim, const struct scenario *s)
         distance_set(w, s->far_ms, s->near_ms);
     }
     for (size_t i = 0; i < w->count; i++) {
-        w->nodes[i].old_peer = (s->old_peers >> i & 1) != 0;
         world_start(w, i, i > 0, false);
     }
     AWAIT(is_formed(w));

@@ -38,9 +38,8 @@ struct scenario {
     const char *name;
     void (*script)(struct sim *sim);
     size_t nodes;
-    uint64_t with;      /* kinds of cluster_faults.h; it has no others */
-    unsigned old_peers; /* nodes of an earlier release, a bit each */
-    uint64_t far_ms;    /* with `near_ms`, as for distance_set(); 0: all near */
+    uint64_t with;   /* kinds of cluster_faults.h; it has no others */
+    uint64_t far_ms; /* with `near_ms`, as for distance_set(); 0: all near */
     uint64_t near_ms;
     struct scenario *next;
 };

@@ -93,25 +93,6 @@ SCENARIO(an_acknowledgement_waits_for_the_holder_of_a_long_lease,
     (void)publish_across_a_stall(sim, at_0, at_1);
 }
 
-SCENARIO(peers_of_an_earlier_release_grant_no_long_lease,
-         .nodes = 3,
-         .old_peers = 1 << 0 | 1 << 2,
-         .far_ms = FAR_MS,
-         .near_ms = FAR_MS)
-{
-    struct sim_client *at_0 = scenario_client(sim, 0, 0);
-    struct sim_client *at_1 = scenario_client(sim, 1, 1);
-
-    while (!sim->world.nodes[1].order.distant) {
-        (void)scenario_commit(sim, at_1, ON_QUORUM);
-    }
-    for (int i = 0; i < 5; i++) {
-        (void)scenario_stored(sim, scenario_publish(sim, at_1, ON_QUORUM));
-        EXPECT(!has_lease_for(sim, 1, ORDER_LEASE_MS));
-    }
-    EXPECT(publish_across_a_stall(sim, at_0, at_1));
-}
-
 SCENARIO(a_later_write_wins_although_its_node_has_an_earlier_clock,
          .nodes = 2,
          .with = FAULTS_BIT(VALUES))

@@ -185,7 +185,7 @@ TAP_CASE(archived_erasures_cover_the_same_events_also_for_an_idle_thread)
     tap_check(counts[0] > 500 && counts[1] > 500);
 }
 
-TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
+TAP_CASE(an_erasure_stays_until_it_is_applied)
 {
     CLEANUP(node_done) struct node n;
 
@@ -193,9 +193,6 @@ TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
     put_large(&n, 0, 10);
     tap_equal(apply(&n), 10);
     put_large(&n, 10, ROUND - 10);
-    rollout_note_silent(n.registry, 1, FAR, RELEASE_0_17);
-    tap_equal(apply(&n), ROUND);
-    rollout_finalize(n.registry, 2);
     n.progress.blanked = n.progress.swept = registry_edition(n.registry);
     n.progress.wiped = 0;
     tap_equal(run(&n), ROUND);
@@ -250,23 +247,6 @@ TAP_CASE(a_process_applies_an_inherited_erasure_once_more_within_its_memory)
     tap_check(run(&n) > 0 && apply(&n) == 0);
     tap_equal(recall(&n, count), count);
     tap_equal(run(&n), 0);
-}
-
-TAP_CASE(an_archived_erasure_is_shared_once_while_a_member_reads_no_archive)
-{
-    CLEANUP(node_done) struct node n;
-    uint64_t edition;
-
-    node_init(&n);
-    n.now.wall_ms = 5;
-    put_large(&n, 0, ROUND);
-    tap_equal(apply(&n), 0);
-    rollout_note_silent(n.registry, 1, FAR, RELEASE_0_17);
-    tap_equal(recall(&n, 1), 1);
-    tap_check(apply(&n) == 1 && is_shared(&n, 0));
-    edition = registry_edition(n.registry);
-    tap_equal(recall(&n, 1), 1);
-    tap_equal(registry_edition(n.registry), edition);
 }
 
 /* Returns the origin of its only partition. */

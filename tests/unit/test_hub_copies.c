@@ -110,12 +110,12 @@ TAP_CASE(with_too_few_peers_it_waits_only_for_those_that_are_linked)
     end(&w);
 }
 
-TAP_CASE(a_peer_of_an_older_release_is_neither_counted_nor_awaited)
+TAP_CASE(a_link_before_its_hello_is_neither_counted_nor_awaited)
 {
     static struct world w;
 
     begin_linked(&w, 2, 2);
-    hub_links_find(w.nodes[0].hub, id(1))->sync.supported = false;
+    hub_links_find(w.nodes[0].hub, id(1))->sync.open = false;
     change(&w, "a");
     save(&w, 1);
     tap_equal(copies(&w), 1);

@@ -29,12 +29,11 @@ static void on_survey(void *node, uint64_t from, const struct peer_frame *f)
                         f->survey.json.len};
 }
 
-/* The third node is of a release without surveys. */
-static void begin_mixed(void)
+static void begin_three(void)
 {
     memset(heard, 0, sizeof(heard));
     begin(&w, 3);
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < 3; i++) {
         hub_free(w.nodes[i].hub);
         w.nodes[i].on_survey = on_survey;
         start(&w, i, id(i), secret, i > 0);
@@ -57,7 +56,7 @@ TAP_CASE(a_question_reaches_a_peer_and_its_part_returns)
 {
     static uint8_t large[LARGE];
 
-    begin_mixed();
+    begin_three();
     tap_equal(ask(1), PEER_OUTCOME_AWAITED);
     run(&w);
     tap_check(heard[1].count == 1 && heard[1].from == id(0));
@@ -74,18 +73,9 @@ TAP_CASE(a_question_reaches_a_peer_and_its_part_returns)
     end(&w);
 }
 
-TAP_CASE(an_older_node_is_not_waited_for_and_stays_linked)
-{
-    begin_mixed();
-    tap_equal(ask(2), PEER_OUTCOME_UNSUPPORTED);
-    run(&w);
-    tap_check(linked(&w, 0, 2));
-    end(&w);
-}
-
 TAP_CASE(an_unknown_outcome_is_a_failure)
 {
-    begin_mixed();
+    begin_three();
     hub_survey_respond(w.nodes[1].hub,
                        id(0),
                        &(struct peer_survey){.outcome = PEER_OUTCOME_AWAITED});
@@ -96,7 +86,7 @@ TAP_CASE(an_unknown_outcome_is_a_failure)
 
 TAP_CASE(a_dead_node_and_one_that_has_left_are_named)
 {
-    begin_mixed();
+    begin_three();
     w.nodes[1].deaf = true;
     pass(&w, 60000);
     tap_equal(ask(1), PEER_OUTCOME_DEAD);
@@ -108,7 +98,7 @@ TAP_CASE(a_dead_node_and_one_that_has_left_are_named)
 
 TAP_CASE(the_end_of_a_link_stands_for_the_parts_that_it_would_have_brought)
 {
-    begin_mixed();
+    begin_three();
     tap_equal(ask(1), PEER_OUTCOME_AWAITED);
     w.nodes[1].deaf = true;
     pass(&w, 60000);
@@ -121,7 +111,7 @@ TAP_CASE(parts_for_a_peer_that_does_not_read_are_bounded)
 {
     static uint8_t large[LARGE];
 
-    begin_mixed();
+    begin_three();
     for (size_t i = 0; i < 100; i++) {
         hub_survey_respond(
             w.nodes[0].hub,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Folded cursors, and the tables in the registry that they name. */
 #include "base/splitmix.h"
-#include "src/node/config/rollout.h"
 #include "src/node/scope/origin_table.h"
 #include "tests/lib/cursor_check.h"
 #include "tests/lib/tap.h"
@@ -144,15 +143,13 @@ TAP_CASE(any_cursor_expands_to_the_position_that_it_had)
     registry_free(table.registry);
 }
 
-TAP_CASE(a_table_waits_for_absent_members_and_for_older_releases)
+TAP_CASE(a_table_waits_for_absent_members)
 {
     begin(20);
     renew(true);
     tap_equal(round_trip(&have), 20);
     renew(false);
     tap_equal(round_trip(&have), 2);
-    rollout_note_silent(table.registry, 1, 16, RELEASE_0_17);
-    tap_equal(round_trip(&have), 20);
     registry_free(table.registry);
 }
 

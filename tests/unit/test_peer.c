@@ -82,7 +82,6 @@ static struct peer_frame hello(void)
                   .node = EVENT_ORIGIN_MAX,
                   .run = UINT64_MAX,
                   .wall_ms = 1764000000000,
-                  .features = 5,
                   .name = bytes_text("n\xc3\xb6rth"),
                   .url_count = 2,
                   .urls = {bytes_text("https://one"), bytes_text("")},
@@ -101,7 +100,7 @@ TAP_CASE(a_hello_comes_back)
     tap_check(got.hello.node == EVENT_ORIGIN_MAX);
     tap_check(got.hello.run == UINT64_MAX);
     tap_equal(got.hello.wall_ms, 1764000000000);
-    tap_equal(got.hello.features, 5);
+    tap_check(!got.hello.too_old);
     tap_equal_text(got.hello.name, "n\xc3\xb6rth");
     tap_equal(got.hello.url_count, 2);
     tap_equal_text(got.hello.urls[0], "https://one");
@@ -112,7 +111,7 @@ TAP_CASE(a_hello_comes_back)
     peer_frame_done(&got);
 }
 
-TAP_CASE(a_hello_has_partitions_only_in_a_field_that_older_nodes_skip)
+TAP_CASE(a_hello_has_partitions_only_in_their_own_field)
 {
     const struct vector mixed = {2, {{8, EVENT_ENGINE_BIT | 5}, {16, 7}}};
     struct peer_frame sent = hello();
@@ -496,6 +495,26 @@ TAP_CASE(two_nodes_speak_the_highest_version_that_both_know)
     tap_equal(common(1, 1, 1, 3), 1);
     tap_equal(common(1, 2, 2, 3), 2);
     tap_equal(common(1, 1, 2, 3), 0);
+}
+
+TAP_CASE(a_hello_that_lacks_any_feature_shares_no_version)
+{
+    const struct peer_hello own = {.version = 2, .version_least = 2};
+    Weir__PeerHello message = WEIR__PEER_HELLO__INIT;
+
+    message.version = message.version_least = 2;
+    message.node = 1;
+    for (unsigned bit = 0; bit <= 12; bit++) {
+        struct buffer body = {.cap = PEER_FRAME_BYTES_MAX};
+        struct peer_frame got;
+
+        message.features = ~(UINT64_C(1) << bit);
+        pack_append(&message.base, &body);
+        tap_equal(decode(PEER_HELLO, buffer_view(&body), &got), 0);
+        tap_equal(peer_version_common(&own, &got.hello), bit < 12 ? 0 : 2);
+        peer_frame_done(&got);
+        buffer_done(&body);
+    }
 }
 
 TAP_MAIN()

@@ -392,9 +392,7 @@ TAP_CASE(record_has_a_time_only_with_an_engines_sequence)
 TAP_CASE(a_blank_record_keeps_the_end_mark_and_a_stand_in_does_not)
 {
     struct event *in = event(bytes_text("/default/a"), bytes_text("\"one\""));
-    const struct encoded plain = small();
     uint8_t blank[RECORD_BLANK_BYTES_MAX];
-    uint8_t stand_in[RECORD_BLANK_BYTES_MAX];
     struct encoded e;
     struct record r;
 
@@ -406,32 +404,6 @@ TAP_CASE(a_blank_record_keeps_the_end_mark_and_a_stand_in_does_not)
         record_decode(record_encode_blank(&r, EVENT_BLANK_ERASED, blank), &r),
         0);
     tap_check(r.end && r.blank == EVENT_BLANK_ERASED);
-    tap_equal(record_decode(record_encode_stand_in(&r, stand_in), &r), 0);
-    tap_check(r.gone && !r.end);
-
-    record_remove_end(e.data, e.len);
-    tap_check(
-        bytes_equal(bytes_of(e.data, e.len), bytes_of(plain.data, plain.len)));
-}
-
-TAP_CASE(a_version_is_removed_for_an_older_release)
-{
-    struct event *in = event_new(bytes_text("/v/a"), bytes_text("1"));
-    uint8_t plain[RECORD_BLANK_BYTES_MAX];
-    uint8_t bytes[RECORD_BLANK_BYTES_MAX];
-    size_t len = record_len(in);
-    struct record r;
-
-    in->origin = 8;
-    in->sequence = 100;
-    record_encode(in, plain);
-    in->version = 200;
-    record_encode(in, bytes);
-    tap_equal(record_decode(bytes_of(bytes, record_len(in)), &r), 0);
-    tap_check(record_has_version(&r));
-    record_remove_version(bytes, record_len(in) - sizeof(in->version));
-    tap_check(bytes_equal(bytes_of(bytes, len), bytes_of(plain, len)));
-    event_unref(in);
 }
 
 TAP_MAIN()

@@ -35,10 +35,9 @@ static void offer(struct world *w, uint64_t sequence)
 }
 
 /* Both nodes have event 1. */
-static void begin_with(struct world *w, uint64_t features)
+static void begin_pair(struct world *w)
 {
     begin(w, 2);
-    w->features = PEER_FEATURE_LEASES | features;
     plug(w, 0, 1);
     write_event(w, 1);
 }
@@ -76,7 +75,7 @@ TAP_CASE(an_eager_event_travels_once_and_is_safe_after_both_writes)
 {
     static struct world w;
 
-    begin_with(&w, PEER_FEATURE_EAGER);
+    begin_pair(&w);
     offer(&w, 2);
     tap_equal(stored(&w, 1), 2);
     tap_check(safe(&w, 0) == 1 && safe(&w, 1) == 1);
@@ -88,23 +87,11 @@ TAP_CASE(an_eager_event_travels_once_and_is_safe_after_both_writes)
     end(&w);
 }
 
-TAP_CASE(an_older_peer_gets_an_event_only_after_its_write)
+TAP_CASE(a_peer_that_the_log_has_not_recorded_waits_for_the_write)
 {
     static struct world w;
 
-    begin_with(&w, 0);
-    offer(&w, 2);
-    tap_equal(stored(&w, 1), 1);
-    write_event(&w, 2);
-    tap_equal(stored(&w, 1), 2);
-    end(&w);
-}
-
-TAP_CASE(so_does_a_peer_that_the_log_has_not_recorded)
-{
-    static struct world w;
-
-    begin_with(&w, PEER_FEATURE_EAGER);
+    begin_pair(&w);
     offer_to(&w, 2, event_origin_node(origin_of(2)));
     tap_equal(stored(&w, 1), 1);
     write_event(&w, 2);
@@ -116,7 +103,7 @@ TAP_CASE(a_peer_returns_a_lost_event_but_not_the_later_ones)
 {
     static struct world w;
 
-    begin_with(&w, PEER_FEATURE_EAGER);
+    begin_pair(&w);
     offer(&w, 2);
     tap_check(ends_doubt(&w));
     tap_equal(stored(&w, 0), 2);
@@ -131,7 +118,7 @@ TAP_CASE(a_doubt_lasts_until_the_peer_has_dropped_what_it_received)
 {
     static struct world w;
 
-    begin_with(&w, PEER_FEATURE_EAGER);
+    begin_pair(&w);
     (void)vector_set(&w.nodes[1].unwritten, origin_of(0), 2);
     tap_check(!ends_doubt(&w));
     w.nodes[1].unwritten.count = 0;

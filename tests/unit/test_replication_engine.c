@@ -124,29 +124,6 @@ TAP_CASE(a_backlog_of_a_partition_does_not_delay_the_events_of_nodes)
     end(&w);
 }
 
-TAP_CASE(an_older_peer_gets_all_but_partitions_and_grants_leases)
-{
-    struct order_state order;
-
-    begin(&w, 2);
-    w.features = PEER_FEATURE_LEASES;
-    w.nodes[1].outdated = true;
-    ingest(0, PARTITION, 2);
-    join(&w, 0, 1);
-    ingest(0, PARTITION, 2);
-    publish(0, origin_of(0), 10);
-    w.nodes[1].request.round = 1;
-    publish(1, origin_of(1), 20);
-    run(&w);
-    tap_equal(has(0, origin_of(1)), 20);
-    tap_equal(has(1, origin_of(0)), 10);
-    tap_equal(w.nodes[1].received, 1);
-    tap_equal(w.nodes[0].outdated_peers, 1);
-    replication_lease_state(w.nodes[1].replication, w.count, &order);
-    tap_equal(order.round, 1);
-    end(&w);
-}
-
 static void forget(size_t node)
 {
     set_back(&w.nodes[node]);

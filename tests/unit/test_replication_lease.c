@@ -72,7 +72,6 @@ static void tick_after(struct world *w, uint64_t ms)
 static void begin_members(struct world *w, size_t members)
 {
     begin(w, members);
-    w->features = PEER_FEATURE_LEASES;
     pass(w, 0);
     plug(w, 0, 1);
     plug(w, 0, 2);
@@ -660,12 +659,12 @@ TAP_CASE(a_long_renewal_repeats_a_confirmation_that_was_not_sent)
     end(&w);
 }
 
-TAP_CASE(one_peer_of_an_earlier_release_makes_all_leases_short)
+TAP_CASE(one_peer_that_refuses_a_long_lease_makes_all_leases_short)
 {
     struct world w;
 
     begin_members(&w, MEMBERS);
-    w.nodes[1].replication->options.fixed_leases = true;
+    w.nodes[1].replication->long_from_ms = MOMENT_NEVER;
     move_apart(&w, FAR_MS);
     commit_all(&w);
     ask_round(&w, 2);
@@ -818,7 +817,7 @@ TAP_CASE(while_one_peer_refuses_a_long_lease_the_others_promise_none)
     struct world w;
 
     begin_members(&w, MEMBERS);
-    w.nodes[1].replication->options.fixed_leases = true;
+    w.nodes[1].replication->long_from_ms = MOMENT_NEVER;
     move_apart(&w, FAR_MS);
     commit_all(&w);
     for (int i = 0; i < 2; i++) {
@@ -831,7 +830,7 @@ TAP_CASE(while_one_peer_refuses_a_long_lease_the_others_promise_none)
     later(&w, ORDER_PROMISE_MS);
     tap_equal(releasable(&w, 0), 10);
 
-    w.nodes[1].replication->options.fixed_leases = false;
+    w.nodes[1].replication->long_from_ms = 0;
     move_apart(&w, FAR_MS);
     commit_all(&w);
     ask_round(&w, 2);

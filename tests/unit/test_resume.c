@@ -356,7 +356,7 @@ RESUME_CASE(subscriptions_of_one_connection_can_share_a_value)
 static struct resume_peer *frozen_peer(struct shard_world *w, uint64_t node)
 {
     w->shard->options.clustered = true;
-    return resume_link_open(w->resumes, node, true);
+    return resume_link_open(w->resumes, node);
 }
 
 RESUME_CASE(a_frozen_home_delays_a_subscribe_by_less_than_a_second)

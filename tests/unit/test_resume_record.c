@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stored form of resume state, its expiry, its room, and competing claims.
- * A registry stands for 0.17.0, which kept the state in one. */
+ * The file has the entries of a registry, so the tests write it with one. */
 #include "cluster/resume/resume_record.h"
 
 #include "base/rc.h"
@@ -54,7 +54,7 @@ HOMES_CASE(the_first_stored_format_can_be_read, 0)
     has_old_state(h->nodes[0].store, 7);
 }
 
-HOMES_CASE(the_file_keeps_unknown_keys_and_the_last_release_reads_it, 0)
+HOMES_CASE(the_file_keeps_unknown_keys, 0)
 {
     struct registry *r = registry_new(8, (struct guard){0});
 
@@ -70,40 +70,6 @@ HOMES_CASE(the_file_keeps_unknown_keys_and_the_last_release_reads_it, 0)
     tap_equal(registry_count(r, "=s"), 2);
     tap_equal(registry_count(r, "=format/1"), 1);
     tap_equal(registry_count(r, ""), 5);
-    registry_free(r);
-}
-
-HOMES_CASE(a_peer_of_the_last_release_exchanges_all_records, 5)
-{
-    static const struct bytes more =
-        BYTES_LITERAL(U64("\0", "\0") U64("\0", "\0") "\5\0\0\0~more\0\0\0\0");
-    CLEANUP(buffer_done) struct buffer frame = {.cap = REGISTRY_NEWS_BYTES_MAX};
-    struct resume_store *s = h->nodes[0].store;
-    struct resume_peer *old = resume_link_open(s, 800, false);
-    struct registry *r = old_state();
-
-    tap_check(registry_news(r, &(uint64_t){0}, true, &frame));
-    buffer_append(&frame, more);
-    tap_equal(resume_link_receive(s, old, buffer_view(&frame)), 0);
-    tap_check(resume_link_is_loading(old));
-    has_old_state(s, 0);
-    tap_equal(resume_link_receive(s, old, bytes_of(NULL, 0)), 0);
-    has_old_state(s, 7);
-    for (uint64_t i = 0; i < 1000; i++) {
-        homes_put(h, 0, 10 + i, RESUME_RECORD_FOLLOWS, 5);
-    }
-    homes_mark(h, 0, 9);
-    while (resume_link_next(s, old, &frame)) {
-        tap_equal(registry_count(r, "=m"), 1);
-        tap_equal(registry_merge(r, buffer_view(&frame)), 0);
-        if (registry_count(r, "=m") == 2) {
-            break;
-        }
-    }
-    tap_equal(registry_count(r, "=s"), 1001);
-    tap_equal(registry_count(r, "=m"), 2);
-    resume_link_close(s, old);
-    has_old_state(s, 7);
     registry_free(r);
 }
 

@@ -386,11 +386,11 @@ USER_CASE(takeovers_keep_to_the_limit_of_the_principal)
 
 USER_CASE(a_tab_that_joins_during_a_long_lookup_costs_the_first_no_event)
 {
-    struct resume_peer *home = resume_link_open(w->resumes, 16, true);
+    struct resume_peer *home = resume_link_open(w->resumes, 16);
     struct shard_peer *first;
 
     w->shard->options.clustered = true;
-    (void)resume_link_open(w->resumes, 24, true); /* neither peer responds */
+    (void)resume_link_open(w->resumes, 24); /* neither peer responds */
     first = ann(w, "a");
     shard_world_wait(w, 1000);
     heard(first, SUBSCRIBED("a"));

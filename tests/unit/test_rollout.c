@@ -13,19 +13,6 @@ static enum compatibility level(struct registry *r)
     return rollout_compatibility(r, COMPATIBILITY_AUTO);
 }
 
-TAP_CASE(an_older_member_lowers_the_formats_but_not_the_level)
-{
-    struct registry *r = registry_new(8, (struct guard){0});
-
-    rollout_announce(r, 1, 16, false);
-    rollout_finalize(r, 2);
-    rollout_note_silent(r, 3, 16, RELEASE_0_9);
-    tap_equal(rollout_formats(r), RELEASE_0_9);
-    tap_equal(level(r), COMPATIBILITY_0_17);
-    tap_check(!rollout_agrees(r, 16));
-    registry_free(r);
-}
-
 TAP_CASE(a_member_of_0_18_lowers_the_formats_and_never_raises_them)
 {
     struct registry *r = registry_new(8, (struct guard){0});
@@ -38,9 +25,6 @@ TAP_CASE(a_member_of_0_18_lowers_the_formats_and_never_raises_them)
     rollout_note_member(r, 4, 16);
     tap_equal(rollout_formats(r), RELEASE_0_18);
     tap_check(!rollout_agrees(r, 16));
-    rollout_note_silent(r, 5, 24, RELEASE_0_17);
-    rollout_note_member(r, 6, 16);
-    tap_equal(rollout_formats(r), RELEASE_0_17);
     registry_free(r);
 }
 

@@ -15,7 +15,6 @@ enum { HERE = 8, THERE = 16 };
 
 static struct roster *here;
 static struct roster *there;
-static bool compares = true;
 static size_t told_bytes; /* on this link */
 
 static bool tell_some(void)
@@ -35,9 +34,9 @@ static void link_anew(void)
     CLEANUP(buffer_done) struct buffer news = {.cap = ROSTER_NEWS_BYTES_MAX};
 
     told_bytes = 0;
-    roster_linked(here, THERE, compares);
-    roster_linked(there, HERE, compares);
-    tap_equal(roster_news(there, HERE, &news), compares);
+    roster_linked(here, THERE);
+    roster_linked(there, HERE);
+    tap_check(roster_news(there, HERE, &news));
     tap_equal(roster_merge(here, THERE, buffer_view(&news)), 0);
     (void)tell_some();
     roster_greeted(there, HERE);
@@ -86,9 +85,7 @@ TAP_CASE(seats_come_and_go_before_behind_and_at_what_is_being_told)
         }
         seats[n] = seats[n] == 0 ? enter(here, n) : 0;
         if (i % 700 == 0) {
-            compares = i % 2800 != 0;
             link_anew();
-            compares = true;
         } else if (i % 90 == 0) {
             (void)tell_some();
         }
@@ -139,7 +136,7 @@ TAP_CASE(a_new_link_continues_where_the_last_one_broke)
     tap_equal(told_bytes, 9 + 4 * 17 + 1);
 }
 
-TAP_CASE(all_seats_are_sent_after_expiry_after_a_restart_and_to_older_peers)
+TAP_CASE(all_seats_are_sent_after_expiry_and_after_a_restart)
 {
     static const uint64_t runs[] = {9000, 5000};
 
@@ -156,10 +153,6 @@ TAP_CASE(all_seats_are_sent_after_expiry_after_a_restart_and_to_older_peers)
         tap_equal(relink(), 5);
         tap_equal(relink(), 0);
     }
-    compares = false;
-    (void)relink();
-    compares = true;
-    tap_equal(told_bytes, 5 * SEAT_BYTES + 1);
 }
 
 TAP_CASE(a_confirmation_of_an_unknown_seat_makes_the_next_link_send_all)

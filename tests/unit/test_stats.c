@@ -126,16 +126,14 @@ TAP_CASE(a_member_that_does_not_respond_is_one_problem)
     expect(SILENT("alive", PEER("b", "open", 0), "stopping"),
            "degraded node_left");
     expect(SILENT("alive", PEER("b", "none", 0), "left"), "degraded node_left");
-    expect(SILENT("alive", PEER("b", "open", 0), "unsupported"),
-           "degraded node_outdated");
 }
 
-TAP_CASE(lag_is_a_problem_above_the_threshold_also_for_an_older_release)
+TAP_CASE(lag_is_a_problem_above_the_threshold_also_without_a_report)
 {
-    expect(SILENT("alive", PEER("b", "open", 1000), "unsupported"),
-           "degraded node_outdated");
-    expect(SILENT("alive", PEER("b", "open", 1001), "unsupported"),
-           "unhealthy node_behind node_outdated");
+    expect(SILENT("alive", PEER("b", "open", 1000), "timeout"),
+           "unhealthy node_unresponsive");
+    expect(SILENT("alive", PEER("b", "open", 1001), "timeout"),
+           "unhealthy node_behind node_unresponsive");
 }
 
 TAP_CASE(a_link_that_is_missing_between_two_other_nodes_is_listed_once)

@@ -332,7 +332,7 @@ static int serve(struct serve *s, struct why *why)
                   : NULL;
     server.options.cluster =
         s->cluster.secret != NULL ? &s->cluster.server : NULL;
-    s->plane.members_file = s->cluster.server.table_file;
+    s->plane.has_cluster = server.options.cluster != NULL;
     server.options.plane = plane_view(&s->plane);
     server.options.on_ready = on_ready;
     server.options.on_reload = on_reload;

@@ -23,7 +23,6 @@
 #include "src/config/template/export_template.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
-#include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
@@ -85,44 +84,6 @@ static int try_code(void *context,
 /* Decides whether the cluster can serve a changed catalog.
  * Only what the change introduces counts, so an old error blocks nothing. */
 
-/* The first namespace that keeps values in `next`, and not in `before`. */
-static const struct resource *find_new_latest(
-    const struct config_snapshot *next,
-    const struct config_snapshot *before,
-    const struct catalog *c)
-{
-    for (size_t i = 0; i < next->api_count; i++) {
-        const struct shard_rules *api = apis_at(next, i);
-
-        for (size_t k = 0; k < api->namespaces->count; k++) {
-            const struct log_window *w = &api->namespaces->items[k]->window;
-
-            if (w->channel.latest &&
-                !apis_keeps_values(before, w->name_space)) {
-                return catalog_namespace(c, w->name_space);
-            }
-        }
-    }
-    return NULL;
-}
-
-/* The namespace that a member could not serve; NULL: there is none. */
-static const struct resource *check_members(const struct plane *p,
-                                            const struct config_snapshot *next,
-                                            const struct catalog *c,
-                                            struct why *why)
-{
-    const struct resource *r =
-        p->members_file != NULL ? find_new_latest(next, p->config, c) : NULL;
-
-    if (r == NULL ||
-        cluster_table_check_latest(p->registry, p->members_file, why) == 0) {
-        return NULL;
-    }
-    (void)why_wrap(why, RC_UNSUPPORTED, "keep = latest");
-    return r;
-}
-
 /* The resource of `c` that is refused, with the reason; NULL: none is. */
 static const struct resource *validate(void *context,
                                        const struct catalog *c,
@@ -151,7 +112,7 @@ static const struct resource *validate(void *context,
     if (r == NULL) {
         r = compile_sources_find_mixed(w->validated, p->config, c, why);
     }
-    return r != NULL ? r : check_members(p, w->validated, c, why);
+    return r;
 }
 
 /* Who listens everywhere is reached by the name that the admin has used.
@@ -373,7 +334,7 @@ static bool is_out_of_touch(const struct plane *p)
 
 static bool has_all_events(const struct plane *p)
 {
-    return p->members_file == NULL || p->has_caught_up ||
+    return !p->has_cluster || p->has_caught_up ||
            (p->ready && *p->server.has_all);
 }
 
@@ -498,7 +459,7 @@ static int take_file(struct plane *p,
         logger_line(
             LOGGER_CONFIG_OVERRULED, "reason=\"%s\"", r.conflicts.items[i]);
     }
-    w->tentative = tentative && !first && p->members_file != NULL;
+    w->tentative = tentative && !first && p->has_cluster;
     keep_file(w, first, buffer_view(&before), buffer_view(&r.members), &r.said);
     plane_retention_remember(p->registry, &r.log);
     p->hold_grounds = grounds;

@@ -23,7 +23,7 @@ struct plane_source {
 struct plane {
     struct plane_source file; /* in effect */
     struct config_node node;  /* from that file */
-    const char *members_file; /* NULL: the node has no cluster */
+    bool has_cluster;
     struct registry *registry;
     struct log *log;
     uint8_t *issuer;        /* of listed keys: alloc_secret() */

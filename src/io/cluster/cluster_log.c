@@ -114,26 +114,6 @@ static bool wants_partition(void *context, uint64_t origin)
     return log_partition_is_configured(l->log, origin);
 }
 
-static void outdated(void *context, uint64_t node)
-{
-    (void)context;
-    logger_line(LOGGER_CLUSTER_OUTDATED,
-                "node=%016llx reason=\"its release cannot store events from "
-                "engines, so it gets only the others\" action=\"upgrade that "
-                "node\"",
-                (unsigned long long)node);
-}
-
-static void avoided(void *context, uint64_t node)
-{
-    (void)context;
-    logger_line(LOGGER_CLUSTER_OUTDATED,
-                "node=%016llx reason=\"its release deletes values, so this "
-                "node does not catch up from it\" action=\"start the other "
-                "members, or forget them\"",
-                (unsigned long long)node);
-}
-
 static void opened(void *context, uint64_t node, const struct vector *have)
 {
     const struct cluster_log *l = context;
@@ -142,8 +122,7 @@ static void opened(void *context, uint64_t node, const struct vector *have)
         logger_line(
             LOGGER_CLUSTER_STALE,
             "node=%016llx reason=\"it lacks removals that this node has "
-            "forgotten\" action=\"it drops the removed values; if it runs a "
-            "release before 0.18, restart it with an empty data directory\"",
+            "forgotten\" action=\"it drops the removed values\"",
             (unsigned long long)node);
     }
 }
@@ -184,13 +163,6 @@ static void drop(void *context, const uint64_t *places, size_t count)
     const struct cluster_log *l = context;
 
     log_inbox_stale(l->inbox, places, count);
-}
-
-static bool keeps_values(void *context)
-{
-    const struct cluster_log *l = context;
-
-    return log_inbox_is_behind(l->inbox) || index_latest_any(log_index(l->log));
 }
 
 static void base(void *context, struct vector *ret)
@@ -289,7 +261,6 @@ static bool is_removed(const struct peer_visit *r,
 static bool give(uint64_t place, const struct record *record, void *context)
 {
     const struct peer_visit *r = context;
-    uint8_t room[RECORD_BLANK_BYTES_MAX];
     uint8_t blank[RECORD_BLANK_BYTES_MAX];
     struct replication_record given = {.place = place,
                                        .origin = record->origin,
@@ -299,19 +270,9 @@ static bool give(uint64_t place, const struct record *record, void *context)
                                        .base =
                                            place < log_latest_base_end(r->log),
                                        .bytes = record->whole};
-    bool removed = is_removed(r, place, record);
 
-    if (removed) {
+    if (is_removed(r, place, record)) {
         given.bytes = record_encode_blank(record, EVENT_BLANK_EXPIRED, blank);
-    }
-    if (removed || record->blank != EVENT_NOT_BLANK) {
-        given.stand_in = record_encode_stand_in(record, room);
-    }
-    if (record->end) {
-        given.remove_end = record_remove_end;
-    }
-    if (record_has_version(record)) {
-        given.remove_version = record_remove_version;
     }
     return r->visit(r->visitor, &given);
 }
@@ -416,7 +377,6 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .read = read_log,
                                         .stand_in = stand_in,
                                         .base = base,
-                                        .keeps_values = keeps_values,
                                         .store = store,
                                         .request = request,
                                         .holders = holders,
@@ -426,8 +386,6 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .note_damaged = note_damaged,
                                         .forked = forked,
                                         .wants_partition = wants_partition,
-                                        .outdated = outdated,
-                                        .avoided = avoided,
                                         .opened = opened,
                                         .forgotten = forgotten,
                                         .describe = describe,

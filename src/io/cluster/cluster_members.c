@@ -12,7 +12,6 @@
 #include "base/check.h"
 #include "cluster/hub/absence.h"
 #include "cluster/shared/registry_key.h"
-#include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_crowd.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -86,19 +85,11 @@ static bool note_releases(const struct hub *hub, struct registry *registry)
 
     for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
         hub_link_stat(hub, at->id, &stat);
-        if (stat.open) {
-            cluster_table_note_latest(registry, at->id, stat.latest);
-        }
-        if (stat.open && !stat.release) {
-            rollout_note_silent(registry,
-                                clock_now().wall_ms,
-                                at->id,
-                                stat.latest ? RELEASE_0_17 : RELEASE_0_9);
-        } else if (at->state != GOSSIP_FORGOTTEN) {
+        if (at->state != GOSSIP_FORGOTTEN) {
             rollout_note_member(registry, clock_now().wall_ms, at->id);
         }
         agreed &= at->state == GOSSIP_FORGOTTEN ||
-                  ((stat.release || at->id == hub_identity(hub)) &&
+                  ((stat.open || at->id == hub_identity(hub)) &&
                    rollout_agrees(registry, at->id));
     }
     return agreed;
@@ -127,11 +118,6 @@ static void prune_keys(struct log *log, struct hub *hub, struct registry *r)
     const struct membership *members = hub_membership(hub);
 
     absence_prune(members, r);
-    for (uint64_t id = 0; registry_key_next(r, CLUSTER_TABLE_LATEST, &id);) {
-        if (membership_find(members, id) == NULL) {
-            registry_forget(r, REGISTRY_KEY(CLUSTER_TABLE_LATEST, id));
-        }
-    }
     for (uint64_t id = 0; registry_key_next(r, DOWNTIME_PREFIX, &id);) {
         if (!log_seek_knows(log, id) && hub_values_complete(hub)) {
             registry_forget(r, REGISTRY_KEY(DOWNTIME_PREFIX, id));

@@ -3,8 +3,8 @@
  * a node that starts again would take itself for all there is.
  *
  * The file is a table of member records (proto/peer/gossip.h). The first record
- * is a header with the text "weir members 1" and no state, which releases that
- * know no header skip. A file without a header has version 1. */
+ * is a header with the text "weir members 1" and no state.
+ * A file without a header has version 1. */
 #ifndef IO_CLUSTER_CLUSTER_TABLE_H
 #define IO_CLUSTER_CLUSTER_TABLE_H
 
@@ -12,8 +12,7 @@
 #include "cluster/hub/hub.h"
 #include "src/node/common/metrics.h"
 
-#define CLUSTER_TABLE_FILE "members"   /* in the data directory */
-#define CLUSTER_TABLE_LATEST "latest/" /* in the registry */
+#define CLUSTER_TABLE_FILE "members" /* in the data directory */
 #define CLUSTER_TABLE_BYTES_MAX ((size_t)1 << 20)
 
 struct cluster_table {
@@ -30,19 +29,5 @@ int cluster_table_read(const char *path, struct buffer *ret, struct why *why);
 /* Write it anew when the hub knows something else. What fails is logged, and
  * tried again some seconds later. */
 void cluster_table_save(struct cluster_table *t, const struct hub *hub);
-
-/* Which members honor `keep = latest`. Each that does has a key in the shared
- * registry, so a node also knows it at its start, and of members that are down:
- *
- *     "latest/" and its ID, in hex     u8 1
- *
- * A member writes its own key. Its peers remove it after a rollback. */
-void cluster_table_note_latest(struct registry *r, uint64_t node, bool honors);
-
-/* RC_UNSUPPORTED, and a sentence that names it: a member in `table_file` that
- * is not forgotten has no key. Other errors as cluster_table_read(). */
-int cluster_table_check_latest(struct registry *r,
-                               const char *table_file,
-                               struct why *why);
 
 #endif

@@ -141,12 +141,6 @@
       "Too many nodes joined and left within an hour, so events from further " \
       "new nodes are refused. Keep each node's data directory across "         \
       "restarts.")                                                             \
-    X(CLUSTER_OUTDATED,                                                        \
-      WARN,                                                                    \
-      "cluster.outdated",                                                      \
-      "A linked node runs a release that is too old for a feature in use. It " \
-      "gets no events from engines, or it deletes the values of namespaces "   \
-      "with keep = latest. Upgrade that node.")                                \
     X(CLUSTER_STALE,                                                           \
       WARN,                                                                    \
       "cluster.stale",                                                         \

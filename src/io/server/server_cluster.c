@@ -322,7 +322,6 @@ int server_cluster_open(struct server_threads *threads, struct why *why)
         .context = threads,
     };
     options.settings.clock_apart_ms_max = cluster->clock_apart_ms_max;
-    options.settings.features = PEER_FEATURE_RELEASE;
     options.settings.copies = cluster->copies;
     options.settings.copies_timeout_ms = smaller(
         common->options->log_thread.quorum_timeout_ms, COPIES_TIMEOUT_MS_MAX);

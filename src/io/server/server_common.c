@@ -366,9 +366,6 @@ int server_common_open(struct server_common *c,
     if (rc == 0) {
         rc = open_shared(c, why);
     }
-    if (rc == 0 && options->cluster != NULL) {
-        cluster_table_note_latest(c->shared.registry, c->node, true);
-    }
     if (rc == 0) {
         token_secret_find(options->cluster != NULL ? options->cluster->secret
                                                    : NULL,

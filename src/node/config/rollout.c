@@ -190,15 +190,6 @@ void rollout_note_member(struct registry *r, uint64_t wall_ms, uint64_t node)
     }
 }
 
-void rollout_note_silent(struct registry *r,
-                         uint64_t wall_ms,
-                         uint64_t node,
-                         enum release release)
-{
-    note(r, wall_ms, release);
-    (void)put_release(r, wall_ms, REGISTRY_KEY(MEMBER_PREFIX, node), 0);
-}
-
 void rollout_finalize(struct registry *r, uint64_t wall_ms)
 {
     note(r, wall_ms, RELEASE_CURRENT);

@@ -78,12 +78,6 @@ void rollout_note_setting(struct registry *r,
 /* Keep the formats of the release that a member has announced. */
 void rollout_note_member(struct registry *r, uint64_t wall_ms, uint64_t node);
 
-/* A linked member runs a release that announces nothing. */
-void rollout_note_silent(struct registry *r,
-                         uint64_t wall_ms,
-                         uint64_t node,
-                         enum release release);
-
 /* Every member agrees (rollout_agrees()). */
 void rollout_finalize(struct registry *r, uint64_t wall_ms);
 

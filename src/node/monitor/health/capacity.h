@@ -40,7 +40,6 @@ struct capacity_row {
     bool shared;         /* the reports of all nodes make one problem */
     bool fatal;          /* reaching the limit is an error */
     bool evicts;         /* the oldest events make room, so it is never full */
-    bool in_gauges;      /* `measure` needs only the gauges of 0.17.0 */
 };
 
 struct capacity_entry {

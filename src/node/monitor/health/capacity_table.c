@@ -291,14 +291,14 @@ static const struct capacity_row rows[] = {
      .setting = "limits.presence_bytes_max"},
     {"resume", CAPACITY_BYTES, measure_resume, "The resume state",
      "Raise limits.resume_bytes_max, or add nodes",
-     "limits.resume_bytes_max", "resume_full", .in_gauges = true},
+     "limits.resume_bytes_max", .code = "resume_full"},
     {"confirmations", CAPACITY_COUNT, measure_confirmations,
      "The table of confirmed events",
      "Shorten the sinks' unconfirmed_after, or add nodes",
      .setting = "unconfirmed_after"},
     {"volume", CAPACITY_BYTES, measure_volume, "The disk",
      "Free or enlarge it, or lower log.bytes_max until the log fits",
-     "data_dir", "disk_low", .in_gauges = true},
+     "data_dir", .code = "disk_low"},
     {"log", CAPACITY_BYTES, measure_log, "The space for unexpired events",
      "Raise log.bytes_max, or shorten the retention of a busy namespace",
      "log.bytes_max", .evicts = true},
@@ -308,11 +308,11 @@ static const struct capacity_row rows[] = {
     {"values", CAPACITY_BYTES, measure_values, "The value quota",
      "Remove values, forget nodes that are gone for good, or raise "
      "log.bytes_max",
-     "log.bytes_max", "values_full", .in_gauges = true},
+     "log.bytes_max", .code = "values_full"},
     {"value_index", CAPACITY_BYTES, measure_value_index, "The value index",
      "Remove values, forget nodes that are gone for good, or raise "
      "log.index_bytes_max",
-     "log.index_bytes_max", "values_full", .in_gauges = true},
+     "log.index_bytes_max", .code = "values_full"},
     {"retention", CAPACITY_RETENTION, measure_retention, "Namespace",
      "Raise log.bytes_max, log.index_bytes_max or the namespace's log_share, "
      "free disk space, or lower its age_max",
@@ -366,7 +366,7 @@ static const struct capacity_row rows[] = {
     {"certificate", CAPACITY_EXPIRY, measure_certificate, "The TLS certificate",
      "Renew it, and reload the node",
      "tls.certificate", "certificate_expiring",
-     .fatal = true, .in_gauges = true},
+     .fatal = true},
     {"other_certificate", CAPACITY_EXPIRY, measure_other_certificate,
      "The certificate",
      "Renew it, or remove it from its file if it is unused, and reload the "
@@ -379,9 +379,7 @@ void capacity_table_measure(const struct capacity_inputs *in,
                             struct capacity_list *list)
 {
     for (list->row = rows; list->row->resource != NULL; list->row++) {
-        if (in->config != NULL || list->row->in_gauges) {
-            list->row->measure(in, list);
-        }
+        list->row->measure(in, list);
     }
 }
 

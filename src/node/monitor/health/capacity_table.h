@@ -25,7 +25,6 @@ struct capacity_inputs {
     uint64_t window_bytes;
     uint64_t record_bytes;
 
-    /* NULL: only the rows with `in_gauges` are measured. */
     const struct config_snapshot *config;
     struct registry *registry;
     struct roster *roster;

@@ -37,7 +37,6 @@ enum field {
     ADDRESS,
     HOST,
     VERSION,
-    READINESS,
     PUBLISH_READINESS,
     DISK_STALLED,
     DISK_FAILED,
@@ -58,7 +57,6 @@ static const char *const field_names[] = {"node",
                                           "address",
                                           "host",
                                           "version",
-                                          "readiness",
                                           "publish_readiness",
                                           "disk_stalled",
                                           "disk_failed",
@@ -256,14 +254,7 @@ static void check_missing(const struct health_node *n, struct bytes missing)
         if (!bytes_equal(json_value_find(entry, "node"), n->is[NODE])) {
             continue;
         }
-        if (json_value_is(reason, "unsupported")) {
-            ADD_WARNING(
-                n,
-                "node_outdated",
-                "Node %s runs an older release, so only its links and its "
-                "lag were checked.",
-                n->name);
-        } else if (json_value_is(reason, "disk_stalled")) {
+        if (json_value_is(reason, "disk_stalled")) {
             add_disk(n, "disk_stalled", STALLED);
         } else if (json_value_true(n->is[DISK_SLOW]) && late) {
             add_disk(n, "disk_slow", "is so slow that it delays the report");
@@ -309,9 +300,6 @@ static const char *unready_cause(struct bytes status)
     if (json_value_is(status, "alone")) {
         return "it has not reached any other node of its cluster";
     }
-    if (json_value_is(status, "directory")) { /* only from 0.19.0 */
-        return "its data files were deleted, replaced or made read-only";
-    }
     if (json_value_is(status, "behind")) {
         return BEHIND;
     }
@@ -326,13 +314,10 @@ static const char *unready_cause(struct bytes status)
                : "see its /readyz";
 }
 
-/* Older nodes report only `readiness`. The oldest have no gauges, and it is
- * then the status of their /readyz/publish. The causes that have a code of
- * their own are listed only under that code. */
+/* The causes that have a code of their own are listed only under that code. */
 static void check_service(const struct health_node *n)
 {
-    struct bytes status =
-        n->is[n->is[PUBLISH_READINESS].len > 0 ? PUBLISH_READINESS : READINESS];
+    struct bytes status = n->is[PUBLISH_READINESS];
     bool clock = json_value_is(status, "clock");
     bool copies = json_value_is(status, "copies");
     bool disk = json_value_is(status, "disk") &&
@@ -372,8 +357,7 @@ static void check_disk(const struct health_node *n)
                  "See log.failed in its log");
     } else if (json_value_true(n->is[DISK_STALLED])) {
         add_disk(n, "disk_stalled", STALLED);
-    } else if (gauge(n, "log_write_failing") > 0 &&
-               !json_value_is(n->is[READINESS], "directory")) {
+    } else if (gauge(n, "log_write_failing") > 0) {
         add_disk(n, "disk_full", "is full or failing, and refuses events");
     } else if (size > 0 && left < DISK_FULL_BYTES) {
         add_disk(n, "disk_full", "is full");
@@ -408,33 +392,6 @@ static const struct capacity_row unknown_row = {
     .resource = "unknown",
     .subject = "A resource",
     .remedy = "That node runs a newer release; ask it for details"};
-
-/* An older release sends no entries, only its gauges. */
-static void measure_gauges(const struct health *h,
-                           const struct health_node *n,
-                           struct capacity_list *ret)
-{
-    AUTO_FREE struct metrics *m = alloc_zero(sizeof(*m));
-    const struct capacity_inputs in = {
-        .now_ms = h->now_ms,
-        .metrics = &m,
-        .metrics_count = 1,
-        .values.bytes = gauge(n, "log_value_bytes"),
-        .values.memory = gauge(n, "log_value_index_bytes"),
-        .window_bytes = gauge(n, "log_window_bytes")};
-
-#define READ(name) metrics_set(m, name, gauge(n, #name))
-    READ(resume_open_bytes);
-    READ(resume_bytes_max);
-    READ(disk_size_bytes);
-    READ(disk_free_bytes);
-    READ(log_window_bytes_max);
-    READ(log_window_bytes_fit);
-    READ(log_index_bytes_max);
-    READ(certificate_expiry_timestamp_seconds);
-#undef READ
-    capacity_table_measure(&in, ret);
-}
 
 static void read_warnings(struct bytes array, struct capacity_list *ret)
 {
@@ -485,11 +442,7 @@ static void check_capacity(struct health *h,
     CLEANUP(capacity_list_done) struct capacity_list own = {0};
     bool unprotected = gauge(n, "resume_unprotected") > 0;
 
-    if (n->is[CAPACITY].len > 0) {
-        read_warnings(n->is[CAPACITY], &own);
-    } else {
-        measure_gauges(h, n, &own);
-    }
+    read_warnings(n->is[CAPACITY], &own);
     for (size_t i = 0; i < own.count; i++) {
         const struct capacity_entry *e = &own.entries[i];
 
