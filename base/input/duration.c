@@ -14,7 +14,7 @@ static const struct {
     uint64_t ms;
     const char *spellings;
 } units[] = {
-    {NULL, 604800000, "w week weeks"}, /* 0.18.0 cannot read weeks */
+    {NULL, 604800000, "w week weeks"}, /* stored settings have days */
     {"d", 86400000, "d day days"},
     {"h", 3600000, "h hr hrs hour hours"},
     {"min", 60000, "m min mins minute minutes"},

@@ -11,7 +11,7 @@
  * which begins at midnight in UTC. */
 bool timestamp_parse(struct bytes text, uint64_t *ret_ms);
 
-/* If `text` is an RFC 3339 time in a form that 0.18.0 cannot read in a setting,
+/* If `text` is an RFC 3339 time in another form than stored settings have,
  * write it in UTC and return true. */
 bool timestamp_normalize(const char *text, char ret[TIMESTAMP_TEXT_BYTES_MAX]);
 

@@ -190,8 +190,7 @@ static int store(struct log *log,
     int error = MDB_MAP_FULL;
 
     log->room.exhausted = !has_room;
-    if ((log->room.crowded || !has_room) && log->format.may_split &&
-        log_split_handle(log->env) == 0) {
+    if ((log->room.crowded || !has_room) && log_split_handle(log->env) == 0) {
         int failure = log_flush_split(log);
 
         if (failure != 0) {

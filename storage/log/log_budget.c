@@ -24,10 +24,9 @@
 /* A trim goes below the budget by this part, so that not every commit trims. */
 #define TRIMMED_PART 64
 
-void log_budget_configure(struct log *log, uint64_t other_bytes, bool may_split)
+void log_budget_configure(struct log *log, uint64_t other_bytes)
 {
     log->room.other_bytes = other_bytes;
-    log->format.may_split = may_split;
 }
 
 void log_budget_limit(struct log *log,

@@ -18,12 +18,8 @@
 
 struct log;
 
-/* Leave `other_bytes` free on the volume, in addition to the usual margin.
- * Without `may_split`, the log does not take LOG_FORMAT_SPLIT, and a fragmented
- * file grows instead. A log opens with 0 and false. */
-void log_budget_configure(struct log *log,
-                          uint64_t other_bytes,
-                          bool may_split);
+/* Leave `other_bytes` free on the volume, in addition to the usual margin. */
+void log_budget_configure(struct log *log, uint64_t other_bytes);
 
 /* Replace the sizes that the log was opened with, unless `bytes_max` is 0. */
 void log_budget_limit(struct log *log,

@@ -36,7 +36,6 @@ struct log_formats {
      * takes no batch until it is stored. */
     unsigned raised;
     unsigned raised_stored;
-    bool may_split; /* see log_budget_configure() */
 };
 
 /* The journal's file, and what its records need in LMDB (log_journal.c). */

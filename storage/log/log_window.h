@@ -92,7 +92,6 @@ int log_window_change(struct log *log,
 struct log_owed {
     uint64_t linked_from; /* the first place that a linked peer lacks; or 0 */
     uint64_t any_from;    /* the same for any member */
-    bool keeps_format;    /* no record may be blank, not even a stand-in */
 
     /* Removals from this place on must stay: a member may lack them, or have an
      * event that loses against them and that this node lacks. 0: none must. */

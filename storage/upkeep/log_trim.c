@@ -263,8 +263,7 @@ static int choose(struct log_edit *edit, void *context)
     step->small |= edit->attempt >= LOG_EDIT_SMALL;
     begin(log, step);
     log_budget_review(log, log_grow_window(log, edit->txn));
-    if (!log->expiry.owed.keeps_format &&
-        step->evict.heavy.name_space.data != step->uncapped &&
+    if (step->evict.heavy.name_space.data != step->uncapped &&
         step->evict.heavy.from < UINT64_MAX && lacks_room(step) &&
         log_evict_may_cap(log) && get_head(step, &head, &value) == 0) {
         step->evict.cap = index_share_cap(

@@ -29,7 +29,6 @@ static struct mix {
     const char *dir;
     uint64_t bytes_max;
     uint64_t batch_bytes_max;
-    bool may_split;
     bool disk_is_full;
 
     struct log *log;
@@ -77,7 +76,7 @@ static void open_log(void)
     options.windows = windows;
     options.window_count = 2;
     m.log = fixture_open_with(&options);
-    log_budget_configure(m.log, 0, m.may_split);
+    log_budget_configure(m.log, 0);
     require(log_latest_elect(m.log, NULL) == 0);
 }
 
@@ -234,8 +233,7 @@ static void run_seeds(void (*body)(const char *dir))
         m = (struct mix){.seed = seed * 2654435761U,
                          .dir = fixture_dir(),
                          .bytes_max = 16 * MB,
-                         .batch_bytes_max = 6 * MB,
-                         .may_split = true};
+                         .batch_bytes_max = 6 * MB};
         log_child(body, m.dir);
     }
 }
@@ -243,7 +241,6 @@ static void run_seeds(void (*body)(const char *dir))
 static void on_a_large_volume(const char *dir)
 {
     (void)dir;
-    m.may_split = any(2) == 0;
     open_log();
     run_phases(PHASES);
     close_log();
@@ -304,7 +301,6 @@ TAP_CASE(no_mix_costs_a_quiet_event_on_a_full_disk)
 
 static void with_a_lowered_budget(const char *dir)
 {
-    m.may_split = any(2) == 0;
     m.bytes_max = 64 * MB;
     open_log();
     run_phases(3);
@@ -387,7 +383,7 @@ static void with_large_among_small(const char *dir)
 
     require(signal(SIGXFSZ, SIG_IGN) != SIG_ERR &&
             setrlimit(RLIMIT_FSIZE, &quota) == 0);
-    m = (struct mix){.dir = dir, .bytes_max = 64 * MB, .may_split = true};
+    m = (struct mix){.dir = dir, .bytes_max = 64 * MB};
     open_log();
     while (rc == 0) {
         rc = append("/quiet/a", 150, 900);

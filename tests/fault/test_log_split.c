@@ -24,7 +24,6 @@
 struct aging {
     const char *dir;
     uint64_t bytes_max;
-    bool may_split;
     bool one_namespace;
     unsigned seed;
 
@@ -56,7 +55,7 @@ static void open_log(struct aging *a)
     options.windows = &quiet;
     options.window_count = 1;
     a->log = fixture_open_with(&options);
-    log_budget_configure(a->log, 0, a->may_split);
+    log_budget_configure(a->log, 0);
     require(mdb_env_set_flags(a->log->env, MDB_NOSYNC, 1) == 0);
 }
 
@@ -130,8 +129,7 @@ static void grow_sizes(struct aging *a)
 
 TAP_CASE(large_events_use_the_scattered_pages_of_an_old_log)
 {
-    struct aging a = {
-        .dir = fixture_dir(), .bytes_max = 32 * MB, .may_split = true};
+    struct aging a = {.dir = fixture_dir(), .bytes_max = 32 * MB};
     struct log_stat stat;
 
     open_log(&a);
@@ -140,25 +138,6 @@ TAP_CASE(large_events_use_the_scattered_pages_of_an_old_log)
     stat = close_log(&a);
     tap_check(stat.file_bytes < LOG_MAP_BYTES(a.bytes_max));
     tap_check(stat.window_bytes > a.bytes_max / 16 * 15);
-}
-
-TAP_CASE(a_log_that_must_keep_its_format_grows_instead)
-{
-    struct aging a = {.dir = fixture_dir(), .bytes_max = 32 * MB};
-
-    open_log(&a);
-    grow_sizes(&a);
-    tap_check(!log_is_raised(a.log));
-    tap_check(close_log(&a).file_bytes > LOG_MAP_BYTES(a.bytes_max));
-
-    /* A file beyond its limit still has a journal. */
-    open_log(&a);
-    for (unsigned n = 0; n < 2; n++) {
-        publish(&a, true, 100);
-        commit(&a);
-    }
-    tap_check(log_append_waits(a.log));
-    (void)close_log(&a);
 }
 
 /* Half-empty pages would hold too few of the quiet events. */
@@ -196,7 +175,7 @@ static void mix_sizes(const char *dir)
 {
     const char *wanted = getenv("ROUNDS");
     unsigned long rounds = wanted != NULL ? strtoul(wanted, NULL, 10) : 10;
-    struct aging a = {.dir = dir, .bytes_max = 64 * MB, .may_split = true};
+    struct aging a = {.dir = dir, .bytes_max = 64 * MB};
 
     mount_volume(dir);
     for (unsigned long round = 1; round <= rounds; round++) {
@@ -225,10 +204,7 @@ TAP_CASE(a_small_volume_takes_any_mix_of_sizes_and_keeps_free_space)
 
 static void flood_a_channel(const char *dir)
 {
-    struct aging a = {.dir = dir,
-                      .bytes_max = 64 * MB,
-                      .may_split = true,
-                      .one_namespace = true};
+    struct aging a = {.dir = dir, .bytes_max = 64 * MB, .one_namespace = true};
 
     mount_volume(dir);
     open_log(&a);
@@ -245,7 +221,7 @@ TAP_CASE(a_channel_that_fills_a_small_volume_costs_a_quiet_one_nothing)
 
 static void fill_for_a_moment(const char *dir)
 {
-    struct aging a = {.dir = dir, .bytes_max = 7 * MB, .may_split = true};
+    struct aging a = {.dir = dir, .bytes_max = 7 * MB};
     char path[320];
     int fd;
 

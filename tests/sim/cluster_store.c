@@ -329,7 +329,6 @@ static struct log_scrubber *open_log(struct world_node *n)
         .progress = &n->scrub.progress,
         .metrics = &n->metrics,
         .scrub_after_ms = w->erases || w->keeps_values ? SCRUB_AFTER_MS : 0,
-        .node = n->identity,
         .seed = n->run});
     check(log_scrubber_configure(scrubber, config, NULL) == 0);
     check(log_window_expire(log, clock_now().wall_ms, NULL) == 0);

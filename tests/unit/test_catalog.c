@@ -389,13 +389,12 @@ TAP_CASE(iteration_yields_the_resources_of_one_kind_and_api_in_order)
     expect_names(&c, RESOURCE_SINK, NULL, "", "hjl");
 }
 
-TAP_CASE(a_namespace_is_stored_with_a_spec_for_each_release)
+TAP_CASE(the_last_of_several_stored_specs_counts)
 {
     static const char *const blobs[] = {
-        "{\"settings\":{},\"tags\":{}}", /* for 0.18.0 */
+        "{\"settings\":{},\"tags\":{}}",
         "",
-        "{\"settings\":{\"user_limit\":{\"events\":1}},\"tags\":{}}", /* 0.19.0
-                                                                       */
+        "{\"settings\":{\"user_limit\":{\"events\":1}},\"tags\":{}}",
         "{\"settings\":{\"user_limit\":{\"events\":1,\"bytes_per_day\":2},"
         "\"update_interval\":\"1s\"},"
         "\"tags\":{\"weir:user_limit.bytes_per_day\":\"3\"}}"};
@@ -405,7 +404,6 @@ TAP_CASE(a_namespace_is_stored_with_a_spec_for_each_release)
                          .stack = "",
                          .spec = bytes_text(blobs[3])};
     SCRATCH(expected);
-    SCRATCH(kept);
 
     resource_put_identity(&r, &expected);
     resource_put_text("", &expected);
@@ -414,10 +412,45 @@ TAP_CASE(a_namespace_is_stored_with_a_spec_for_each_release)
     for (size_t i = 0; i < 4; i++) {
         buffer_blob(&expected, bytes_text(blobs[i]));
     }
-    resource_put(&r, &kept);
-    tap_check(bytes_equal(buffer_view(&kept), buffer_view(&expected)));
     tap_check(resource_take(buffer_view(&expected), &r));
     tap_equal_text(r.spec, blobs[3]);
+}
+
+TAP_CASE(a_removal_takes_all_pieces_of_a_namespace_with_several_specs)
+{
+    static char spec[REGISTRY_VALUE_BYTES_MAX * 3 / 4];
+    struct registry *registry = registry_new(8, (struct guard){0});
+    CLEANUP(buffer_done) struct buffer kept = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer whole = {.cap = SIZE_MAX / 4};
+    CLEANUP(catalog_done) struct catalog c = {0};
+    CLEANUP(catalog_done) struct catalog draft = {0};
+    const struct resource r = {.kind = RESOURCE_NAMESPACE,
+                               .api = API_ID_DEFAULT,
+                               .name = "n",
+                               .spec = bytes_of(spec, sizeof(spec))};
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+    char key[2 * REGISTRY_KEY_BYTES_MAX];
+
+    memset(spec, ' ', sizeof(spec));
+    memcpy(spec, "{}", 2);
+    resource_put(&r, &kept);
+    buffer_blob(&kept, r.spec);
+    buffer_blob(&whole, buffer_view(&kept));
+    catalog_changes_prefix(&r, prefix);
+    for (size_t i = 0; i < 2; i++) {
+        struct bytes piece =
+            bytes_from(buffer_view(&whole), i * REGISTRY_VALUE_BYTES_MAX);
+
+        piece.len = i == 0 ? REGISTRY_VALUE_BYTES_MAX : piece.len;
+        (void)snprintf(key, sizeof(key), "%s%02zu", prefix, i);
+        registry_put(registry, 1, key, piece);
+    }
+    catalog_follow(&c, registry);
+    catalog_draft(&draft, &c);
+    catalog_remove(&draft, &r);
+    keep(&draft, registry);
+    tap_check(registry_get(registry, key, NULL) == 0);
+    registry_free(registry);
 }
 
 TAP_CASE(an_arn_names_an_api_or_a_namespace)

@@ -99,7 +99,7 @@ REPLAY_CASE(a_subscription_that_ends_alone_has_its_own_record)
     tap_equal_text(bytes_text(r->reason), "unsubscribed");
     tap_equal(r->subscriptions->position, 3);
 
-    w->options.limits.late_errors = true;
+    p->client->extended = true;
     w->key = shard_world_key(w, NULL, "/*", false, NOW_S + 10);
     shard_peer_subscribe(p, "t", "/default/*");
     shard_world_settle(w);

@@ -250,7 +250,7 @@ TAP_CASE(a_subscription_ends_with_the_key_that_it_came_with)
     struct shard_peer *p = shard_world_websocket(w);
     const char *lines;
 
-    w->options.limits.late_errors = true;
+    p->client->extended = true;
     shard_peer_subscribe(p, "stays", "/default/a");
     subscribe_with(p, "goes", "/default/*", short_key(w, 5));
     shard_world_settle(w);
@@ -435,8 +435,8 @@ TAP_CASE(what_was_begun_with_keys_ends_when_their_issuer_is_withdrawn)
     stolen = shard_world_key(w, NULL, "/*", false, 0);
     memcpy(w->secret, secret, sizeof(secret));
 
-    w->options.limits.late_errors = true;
     refused = open_with(w, stolen);
+    refused->client->extended = kept->client->extended = true;
     shard_peer_subscribe(kept, "stays", "/default/a");
     subscribe_with(kept, "goes", "/default/a", stolen);
     shard_world_settle(w);

@@ -1,116 +1,74 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of an upgrade, and the stored form of the records of 0.18.0. */
-#include "base/cleanup.h"
-#include "src/node/config/rollout.h"
+/* The state of an upgrade, and the stored form of its records. No format of
+ * this release waits for an upgrade, so the test compiles the module as the
+ * next release with a new format would. */
+#define RELEASE_CURRENT 20
+#include "src/node/config/rollout.c" /* NOLINT(bugprone-suspicious-include) */
 #include "src/node/config/undeclared.h"
 #include "tests/lib/tap.h"
 
 #define STORED(text) bytes_of(text, sizeof(text) - 1)
 #define U64(byte) byte "\0\0\0\0\0\0\0"
+#define MEMBER_16 "upgrade/member/0000000000000010"
 
-static enum compatibility level(struct registry *r)
-{
-    return rollout_compatibility(r, COMPATIBILITY_AUTO);
-}
-
-TAP_CASE(a_member_of_0_18_lowers_the_formats_and_never_raises_them)
-{
-    struct registry *r = registry_new(8, (struct guard){0});
-
-    rollout_announce(r, 1, 16, false);
-    rollout_note_member(r, 2, 16);
-    rollout_note_member(r, 2, 24); /* its announcement has yet to arrive */
-    tap_equal(rollout_formats(r), RELEASE_CURRENT);
-    registry_put(r, 3, "upgrade/member/0000000000000010", STORED("\x12\0\0"));
-    rollout_note_member(r, 4, 16);
-    tap_equal(rollout_formats(r), RELEASE_0_18);
-    tap_check(!rollout_agrees(r, 16));
-    registry_free(r);
-}
-
-TAP_CASE(a_backup_without_its_release_is_from_0_18)
-{
-    struct registry *r = registry_new(8, (struct guard){0});
-
-    registry_put(r, 1, "upgrade/origin", STORED("\x12\0\0"));
-    rollout_open(r, 2, &(struct rollout_directory){.node = 8});
-    tap_equal(rollout_formats(r), RELEASE_0_18);
-    registry_free(r);
-}
-
-TAP_CASE(a_node_that_has_lost_its_registry_takes_the_level_of_its_cluster)
-{
-    CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};
-    struct registry *cluster = registry_new(8, (struct guard){0});
-    struct registry *r = registry_new(16, (struct guard){0});
-
-    rollout_finalize(cluster, 1);
-    rollout_open(
-        r, 2, &(struct rollout_directory){.node = 16, .had_events = true});
-    tap_equal(level(r), COMPATIBILITY_0_9);
-    tap_check(registry_news(cluster, &(uint64_t){0}, true, &news));
-    tap_equal(registry_merge(r, buffer_view(&news)), 0);
-    tap_equal(level(r), COMPATIBILITY_0_17);
-    registry_free(cluster);
-    registry_free(r);
-}
-
-TAP_CASE(the_setting_corrects_the_formats_only_where_0_18_has_guessed)
-{
-    for (int member = 0; member < 2; member++) {
-        struct registry *r = registry_new(8, (struct guard){0});
-
-        registry_put(r, 1, "upgrade/origin", STORED("\x09\0\0"));
-        registry_put(r, 1, "upgrade/formats", STORED("\x09\0\0"));
-        rollout_announce(r, 1, 8, true);
-        rollout_open(
-            r,
-            2,
-            &(struct rollout_directory){.node = 8, .had_members = member});
-        rollout_note_setting(r, 3, COMPATIBILITY_0_17);
-        tap_equal(rollout_formats(r), member ? RELEASE_0_9 : RELEASE_0_17);
-
-        /* It overrules neither an older member nor a final upgrade. */
-        rollout_note_silent(r, 4, 16, RELEASE_0_9);
-        rollout_note_setting(r, 5, COMPATIBILITY_0_17);
-        tap_equal(rollout_formats(r), RELEASE_0_9);
-        rollout_finalize(r, 6);
-        rollout_note_setting(r, 7, COMPATIBILITY_0_9);
-        tap_equal(rollout_formats(r), RELEASE_CURRENT);
-        registry_free(r);
-    }
-}
-
-TAP_CASE(the_stored_release_and_level_of_a_backup_are_read)
-{
-    struct registry *r = registry_new(8, (struct guard){0});
-
-    registry_put(r, 1, "upgrade/origin", STORED("\x09\0\0"));
-    registry_put(r, 1, "upgrade/guess", STORED("\x09\0\0"));
-    registry_put(r, 1, ".release", STORED("\x11\0\2"));
-    rollout_open(
-        r, 2, &(struct rollout_directory){.node = 8, .had_members = true});
-    tap_equal(level(r), COMPATIBILITY_0_17);
-    tap_equal(rollout_formats(r), RELEASE_0_17);
-    registry_free(r);
-}
-
-TAP_CASE(the_stored_state_of_an_upgrade_is_read)
+static void expect_json(struct registry *r, const char *text)
 {
     CLEANUP(buffer_done) struct buffer json = {.cap = 1024};
-    struct registry *r = registry_new(8, (struct guard){0});
 
-    registry_put(r, 1, "upgrade/origin", STORED("\x09\0\0"));
-    registry_put(r, 1, "upgrade/formats", STORED("\x09\0\0"));
-    registry_put(r, 1, "upgrade/member/0000000000000008", STORED("\x12\0\1"));
-    registry_put(r, 1, "upgrade/ended/0000000000000008", STORED("\x09\0\0"));
     buffer_u8(&json, '{');
     rollout_write_json(r, &json);
-    tap_equal_text(buffer_view(&json),
-                   "{\"upgrade\":{\"state\":\"held\",\"formats\":\"0.9\","
-                   "\"held_by\":[\"0000000000000008\"],"
-                   "\"no_rollback\":[\"0000000000000008\"]}");
-    tap_equal(level(r), COMPATIBILITY_0_9);
+    tap_equal_text(buffer_view(&json), text);
+}
+
+TAP_CASE(a_member_of_the_previous_release_lowers_the_formats)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    rollout_open(r, 1);
+    rollout_note_member(r, 2, 24); /* its announcement has yet to arrive */
+    registry_put(r, 3, MEMBER_16, STORED("\x12\0\0"));
+    rollout_note_member(r, 3, 16); /* it cannot link */
+    tap_equal(rollout_formats(r), 20);
+    registry_put(r, 4, MEMBER_16, STORED("\x13\0\0"));
+    rollout_note_member(r, 4, 16);
+    tap_equal(rollout_formats(r), 19);
+    tap_check(!rollout_agrees(r, 16));
+    rollout_announce(r, 5, 16, false);
+    tap_check(rollout_agrees(r, 16));
+    rollout_finalize(r, 6);
+    tap_equal(rollout_formats(r), 20);
+    registry_free(r);
+}
+
+TAP_CASE(data_of_the_previous_release_keeps_its_formats_while_a_node_holds)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    registry_put(r, 1, ".release", STORED("\x13\0\1"));
+    tap_check(rollout_can_hold(r));
+    rollout_open(r, 2);
+    rollout_announce(r, 2, 8, true);
+    tap_check(!rollout_agrees(r, 8));
+    tap_check(rollout_end_rollback(r, 3, 8, 19));
+    tap_check(!rollout_end_rollback(r, 4, 8, 19));
+    expect_json(r,
+                "{\"upgrade\":{\"state\":\"held\",\"formats\":\"0.19\","
+                "\"held_by\":[\"0000000000000008\"],"
+                "\"no_rollback\":[\"0000000000000008\"]}");
+    registry_free(r);
+}
+
+TAP_CASE(an_upgrade_from_an_older_release_cannot_be_held_and_becomes_final)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    tap_check(!rollout_can_hold(r));
+    registry_put(r, 1, ".release", STORED("\x13\0\0"));
+    registry_put(r, 1, "upgrade/formats", STORED("\x09\0\0"));
+    tap_check(!rollout_can_hold(r));
+    rollout_open(r, 2);
+    tap_check(rollout_can_hold(r));
+    tap_equal(rollout_formats(r), 19);
     registry_free(r);
 }
 

@@ -20,12 +20,7 @@ int log_rules_read(struct log_rules *r,
     r->scrubber = log_scrubber_new(
         &(struct log_scrubber_options){.log = log, .registry = r->registry});
     rc = registry_file_open(&file, dir, r->registry, why);
-    if (rc != 0) {
-        return rc;
-    }
-    /* The release that uses the directory must be able to open a copy. */
-    rollout_open(r->registry, 1, &(struct rollout_directory){0});
-    return log_scrubber_follow(r->scrubber, why);
+    return rc != 0 ? rc : log_scrubber_follow(r->scrubber, why);
 }
 
 int log_rules_expire(struct log_rules *r, struct why *why)

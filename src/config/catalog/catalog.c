@@ -186,12 +186,14 @@ static void decode(struct catalog_record *record, struct bytes entries)
     struct bytes value;
     struct resource r;
     struct bytes key;
+    size_t count = 0;
 
     while (bytes_take_blob(&entries, &key) &&
            bytes_take_blob(&entries, &value)) {
         record->unread |= bytes_ends_with(key, bytes_text("/00"));
         if (record->unread) {
             buffer_append(&pieces, value);
+            count++;
         }
     }
     entries = buffer_view(&pieces);
@@ -201,6 +203,7 @@ static void decode(struct catalog_record *record, struct bytes entries)
     catalog_changes_prefix(&r, prefix);
     if (bytes_equal_text(record->node.key, prefix)) {
         record->unread = false;
+        r.pieces = count;
         record->resource = resource_new(&r);
         if (r.kind == RESOURCE_STACK) {
             member_index(record->resource->made, &record->members);

@@ -27,7 +27,8 @@ void catalog_changes_prefix(const struct resource *r,
                    hash_name(buffer_view(&identity)));
 }
 
-/* Append its pieces, or a removal of each. */
+/* Append its pieces, or a removal of each. The stored form can have more pieces
+ * than resource_put() needs. */
 static void put_pieces(const struct resource *r,
                        bool removed,
                        struct buffer *out)
@@ -42,7 +43,7 @@ static void put_pieces(const struct resource *r,
     resource_put(r, &kept);
     buffer_blob(&whole, buffer_view(&kept));
     rest = buffer_view(&whole);
-    for (size_t i = 0; rest.len > 0; i++) {
+    for (size_t i = 0; rest.len > 0 || (removed && i < r->pieces); i++) {
         struct bytes piece;
 
         (void)bytes_take(

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept, with texts as blobs that end in a NUL:
  *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made
- * A release does not serve a namespace with an unknown setting, but ignores
- * blobs after those that it knows. The stored `spec` therefore omits the
- * settings that 0.18.0 lacks. If the namespace has one, the spec for 0.19.0
- * follows `made`, and if that is incomplete too, the complete spec. */
+ * In data from before 0.22.0, a namespace's `spec` may omit settings. One or
+ * two more specs then follow `made`, and the last is the complete one. */
 #include "src/config/catalog/resource.h"
 
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "proto/json/json.h"
-#include "proto/json/json_edit.h"
-#include "proto/json/json_walk.h"
 
 #include <stdio.h>
 
@@ -86,68 +82,14 @@ bool resource_take_identity(struct bytes *rest, struct resource *ret)
            resource_take_text(rest, &ret->name);
 }
 
-/* Each list ends with NULL. */
-static const char *const unknown_to_0_18[] = {
-    "user_limit", "update_interval", NULL};
-static const char *const unknown_to_0_19[] = {
-    "bytes_per_day", "update_interval", NULL};
-
-static bool names_any(struct bytes text, const char *const *settings)
-{
-    while (*settings != NULL && !bytes_contain_text(text, *settings)) {
-        settings++;
-    }
-    return *settings != NULL;
-}
-
-static void print_without(struct bytes object,
-                          const char *const *settings,
-                          struct buffer *out)
-{
-    buffer_u8(out, '{');
-    for (JSON_WALK(m, object); json_walk_next(&m);) {
-        struct bytes name = bytes_text(m.name);
-
-        if (names_any(name, settings)) {
-            continue;
-        }
-        json_edit_name(out, name);
-        if (json_value_type(m.value) == JSON_OBJECT_BEGIN) {
-            print_without(m.value, settings, out);
-        } else {
-            buffer_append(out, m.value);
-        }
-    }
-    buffer_u8(out, '}');
-}
-
-/* Returns false if that is the complete spec. */
-static bool put_spec_without(const struct resource *r,
-                             const char *const *settings,
-                             struct buffer *out)
-{
-    CLEANUP(buffer_wipe) struct buffer older = {.cap = 2 * SHAPE_BYTES_MAX};
-
-    if (r->kind == RESOURCE_NAMESPACE && names_any(r->spec, settings)) {
-        print_without(r->spec, settings, &older);
-    }
-    buffer_blob(out, older.len > 0 ? buffer_view(&older) : r->spec);
-    return older.len > 0;
-}
-
 void resource_put(const struct resource *r, struct buffer *out)
 {
-    bool is_newer;
-
     resource_put_identity(r, out);
     resource_put_text(r->stack, out);
     buffer_u64(out, r->created_s);
     buffer_u64(out, r->modified_s);
-    is_newer = put_spec_without(r, unknown_to_0_18, out);
+    buffer_blob(out, r->spec);
     buffer_blob(out, r->made);
-    if (is_newer && put_spec_without(r, unknown_to_0_19, out)) {
-        buffer_blob(out, r->spec);
-    }
 }
 
 bool resource_take(struct bytes kept, struct resource *ret)

@@ -52,6 +52,7 @@ struct resource {
 
     /* Of one in a catalog. */
     uint64_t hash; /* of all above; of the times, only a sink's created_s */
+    size_t pieces; /* its keys in the registry; 0: it was not read from one */
     bool implied;  /* nobody has made it, and no registry has it */
     bool changed;  /* since that was read; and */
     bool fresh;    /* was not there then */

@@ -576,8 +576,6 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         .sinks = alloc_raw(
             ((size_t)(sinks->end - sinks->at) + catalog->added_sinks.count) *
             sizeof(void *)),
-        .compatibility = node->compatibility,
-        .compatibility_setting = node->compatibility_setting,
         .upgrade_hold = node->upgrade_hold,
         .dev_default = node->dev_default,
         .log = node->log,

@@ -24,8 +24,6 @@ struct config_node {
     size_t engine_count;
     const char *cell_name;
     struct aws_options aws;
-    enum compatibility compatibility;
-    enum compatibility compatibility_setting;
     bool upgrade_hold;
     bool dev_default;
     struct namespace_user_limit user_limit; /* namespaces inherit it */

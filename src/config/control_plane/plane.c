@@ -171,15 +171,9 @@ static int check_format(const struct catalog *c, struct why *why)
 static void refresh(struct plane *p)
 {
     struct config_snapshot *before = p->config;
-    enum compatibility level =
-        rollout_compatibility(p->registry, p->file.settings->compatibility);
     uint64_t inputs[3];
     uint64_t hash;
 
-    if (level != p->node.compatibility) {
-        settings_load_compatibility(p->file.settings, level, &p->node);
-        p->node.revision++;
-    }
     catalog_follow(&p->catalog, p->registry);
     inputs[0] = p->catalog.sum;
     inputs[1] = p->catalog.added_sinks_revision;
@@ -231,15 +225,12 @@ static void end_work(struct plane_work *w)
 
 static struct plane_floors floors_of(const struct plane_work *w)
 {
-    return (struct plane_floors){
-        .log = w->plane->log,
-        .registry = w->plane->registry,
-        .draft = &w->change.catalog,
-        .before = w->plane->config,
-        .after = w->validated,
-        .deletes = w->deletes,
-        .regains = w->node.compatibility == COMPATIBILITY_0_9 &&
-                   w->settings->server.log_thread.scrub_after_ms == 0};
+    return (struct plane_floors){.log = w->plane->log,
+                                 .registry = w->plane->registry,
+                                 .draft = &w->change.catalog,
+                                 .before = w->plane->config,
+                                 .after = w->validated,
+                                 .deletes = w->deletes};
 }
 
 static bool has_tentative_edits(const struct plane *p)
@@ -306,7 +297,6 @@ static int follow_file(struct plane *p,
     end_work(w);
     begin_work(w, p, settings);
     w->node = settings_load_node(settings);
-    settings_load_compatibility(settings, p->node.compatibility, &w->node);
     w->node.shard_count = p->node.shard_count;
     w->node.revision = p->node.revision + 1;
     w->node.log = r->log;

@@ -156,11 +156,12 @@ static void put_floor(const struct plane_floors *f,
     }
     ends = log_floor_find_ends(
         f->log, &ended, rules != NULL && rules->source != NULL, now_ms, &room);
-    if (item->outcome == FLOORS_DELETED) {
-        floor_put(f->registry, now_ms, version, &ended, ends, NULL);
-    } else if (!f->regains || next->channel.latest || ended.channel.latest) {
-        floor_put(f->registry, now_ms, version, &ended, ends, next);
-    }
+    floor_put(f->registry,
+              now_ms,
+              version,
+              &ended,
+              ends,
+              item->outcome == FLOORS_DELETED ? NULL : next);
 }
 
 static void put_item(const struct plane_floors *f,

@@ -18,7 +18,6 @@ struct plane_floors {
     const struct config_snapshot *before;
     const struct config_snapshot *after; /* may be NULL */
     bool deletes; /* the request is an explicit deletion */
-    bool regains; /* a longer window regains events, as in 0.9.0 */
 };
 
 /* Store the floors, and append the records of undeclared namespaces to the

@@ -458,20 +458,6 @@ static int load_resources(struct settings *s, struct why *why)
     return rc != 0 ? rc : load_auth_providers(s->api.rules, why);
 }
 
-void settings_load_compatibility(const struct settings *s,
-                                 enum compatibility level,
-                                 struct config_node *node)
-{
-    bool old = level == COMPATIBILITY_0_9;
-
-    node->compatibility = level;
-    node->limits.late_errors =
-        s->late_errors == SETTINGS_BOOL_UNSET ? old : s->late_errors != 0;
-    node->limits.resume_uuids_only = s->resume_long_ids == SETTINGS_BOOL_UNSET
-                                         ? old
-                                         : s->resume_long_ids == 0;
-}
-
 /* By default, one user's history may take a quarter of the log, through all
  * nodes together. cluster.join may be one name for all of them, and a record of
  * 2 KB takes a page of 4 KB. A new channel takes less of the index than of the
@@ -527,7 +513,6 @@ struct config_node settings_load_node(const struct settings *s)
         .engines = s->engines,
         .engine_count = s->engine_count,
         .cell_name = s->server.cell.name,
-        .compatibility_setting = s->compatibility,
         .upgrade_hold = s->upgrade_hold,
         .dev_default = s->dev_default,
         .any_namespace = s->any_namespace,

@@ -21,11 +21,6 @@ int settings_load_shared(struct settings *s,
 /* It borrows from `s`. Its revision and shard count are 0. */
 struct config_node settings_load_node(const struct settings *s);
 
-/* Complete `node` with the settings whose defaults depend on the level. */
-void settings_load_compatibility(const struct settings *s,
-                                 enum compatibility level,
-                                 struct config_node *node);
-
 /* Read the secrets of one sink, check it, and append its definition. */
 int settings_load_sink(struct sink_options *sink,
                        struct buffer *out,

@@ -29,9 +29,6 @@ struct settings {
     enum logger_level log_level;
     enum logger_format log_format;
     bool watch_files;
-    enum compatibility compatibility;
-    uint8_t late_errors; /* or SETTINGS_BOOL_UNSET, as the next */
-    uint8_t resume_long_ids;
     bool upgrade_hold;
     const char *dns;
     const char *dns_domain; /* of APIs without `dns`; set by --dev */

@@ -285,7 +285,8 @@ static const struct settings_entry *find_quantity(const char *name)
     return NULL;
 }
 
-/* False: `text` stays, because 0.18.0 reads it or because it is invalid. */
+/* False: `text` stays, because it has its stored spelling or because it is
+ * invalid. */
 static bool respell(const char *name,
                     const char *text,
                     char ret[SETTINGS_VALUE_BYTES_MAX])

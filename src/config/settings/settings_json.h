@@ -44,7 +44,8 @@ int settings_json_check_tag(const struct settings_table *table,
                             struct why *why);
 
 /* Append a setting's value, or an object of settings, as it is stored: compact,
- * and with each duration, size and time in a spelling that 0.18.0 reads. */
+ * and with each duration, size and time in the spelling that stored resources
+ * have, so that an unchanged file changes none of them. */
 void settings_json_normalize(const char *name,
                              struct bytes value,
                              struct buffer *out);

@@ -5,6 +5,9 @@
 #include "base/rc.h"
 
 static const struct settings_retired table[] = {
+    {.name = "compatibility",
+     .warning = "every cluster has the same defaults",
+     .current = "auto"},
     /* Without the setting, clients that work today would get 403. */
     {.name = "cors.other_origins",
      .warning = "the node refuses origins that are not allowed",
@@ -16,6 +19,12 @@ static const struct settings_retired table[] = {
     {.name = "search_working_directory",
      .warning = "a relative path starts at the directory of this file",
      .current = "false"},
+    {.name = "websocket.late_errors",
+     .warning = "a client without extensions gets a close instead of an error",
+     .current = "false"},
+    {.name = "websocket.resume_long_ids",
+     .warning = "a subscription resumes if its id is long and looks random",
+     .current = "true"},
 };
 
 const struct settings_retired *settings_retired_find(struct bytes name)

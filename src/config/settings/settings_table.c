@@ -40,11 +40,6 @@ static const struct settings_entry node_entries[] = {
          "Reload automatically when this file, or a file it refers to, has "
          "changed and then stayed the same for a few seconds. Such a reload "
          "never deletes a namespace or sink."),
-    CHOICE("compatibility", compatibility, "auto", "auto 0.9 0.17",
-           "Chooses the defaults that differ between releases. With auto, a "
-           "cluster keeps the level that it began with. If a single node's "
-           "data does not show that level, weir status warns until this is "
-           "set. The manual's page on upgrading lists the levels.", AGAIN),
 
     LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
          "Host names that clients may use besides IP addresses, such as "
@@ -311,15 +306,6 @@ static const struct settings_entry node_entries[] = {
              "25s", 100, 1 * HOUR,
              "Interval between keep-alive messages to a client.",
              AGAIN),
-    BOOL("websocket.late_errors", late_errors, "false",
-         "Send connection_error and subscribe_error for what was open also to "
-         "clients that use none of weir's extensions. AWS never does, so by "
-         "default their connection closes instead. That default depends on "
-         "the setting compatibility.", AGAIN, OPTIONAL),
-    BOOL("websocket.resume_long_ids", resume_long_ids, "true",
-         "Resume a subscription whose id is long and looks random, like one "
-         "whose id is a UUID. The default depends on the setting "
-         "compatibility.", AGAIN, OPTIONAL),
     DURATION("websocket.subscribe_pause", api.limits.subscribe_pause_ms,
              "100ms", 0, 1000,
              "Time between subscribe_success and the first event, for clients "

@@ -35,7 +35,6 @@ enum settings_type {
 
 #define SETTINGS_LIST_MAX 64 /* items of the longest */
 #define SETTINGS_UNSET UINT64_MAX
-#define SETTINGS_BOOL_UNSET UINT8_MAX /* in an optional one's uint8_t */
 
 /* Whose a setting of struct settings is; those of other tables are the
  * cluster's, but for certificates. */

@@ -239,9 +239,8 @@ static const struct settings_entry engine_entries[] = {
     TEXT("database", database, "", "Name of the PostgreSQL database.", AGAIN),
     CHOICE("outbox_constraints", constraints, "auto", "auto true false",
            "Whether a PostgreSQL outbox that weir creates gets constraints, "
-           "with which a bad row fails the application's transaction. With "
-           "auto, the setting compatibility decides; in a new cluster, auto "
-           "means true.", AGAIN),
+           "with which a bad row fails the application's transaction. The "
+           "value auto means true.", AGAIN),
     LIST("options", options, "", SETTINGS_LIST_MAX,
          "Options of the engine's client library, each as a quoted "
          "NAME=VALUE. Options that weir's guarantees depend on are refused.",

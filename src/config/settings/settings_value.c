@@ -370,8 +370,6 @@ void settings_value_begin(const struct settings_table *table, void *target)
         if (entry->optional && entry->type >= SETTINGS_NUMBER &&
             entry->type <= SETTINGS_DURATION) {
             number_store(entry, target, SETTINGS_UNSET);
-        } else if (entry->optional && entry->type == SETTINGS_BOOL) {
-            ((uint8_t *)target)[entry->offset] = SETTINGS_BOOL_UNSET;
         } else if (initial.len > 0) {
             check(settings_value_assign(entry, target, &initial, 1, NULL) == 0);
         }

@@ -141,7 +141,6 @@ struct log_scrubber {
     uint64_t corrections; /* of the clock, which it has followed */
     struct log_sinks sinks;
     struct log_owed owed;
-    bool for_0_9; /* that release must be able to open the log */
 
     enum stage stage;
     struct log_scrub erasing;
@@ -327,37 +326,6 @@ static void tell_progress(const struct log_scrubber *s)
     p->wiped = t->added_edition <= s->wiped ? t->edition : s->wiped;
 }
 
-/* 0.9.0 knows no blank records, so expired events keep their content. */
-static bool keeps_format(const struct log_scrubber *s)
-{
-    return s->for_0_9 && !log_is_raised(s->options.log);
-}
-
-static void owe(struct log_scrubber *s)
-{
-    struct log_owed owed = s->owed;
-
-    owed.keeps_format = keeps_format(s);
-    if (owed.keeps_format) {
-        owed.linked_from = owed.any_from = 1;
-    }
-    log_window_owe(s->options.log, &owed);
-}
-
-static void report_format(const struct log_scrubber *s)
-{
-    if (s->for_0_9 && log_is_raised(s->options.log) &&
-        rollout_end_rollback(s->options.registry,
-                             clock_now().wall_ms,
-                             s->options.node,
-                             RELEASE_0_9)) {
-        logger_line(LOGGER_UPGRADE_NO_ROLLBACK,
-                    "release=0.9 reason=\"an erasure, the end of a stream, "
-                    "keep = latest or a gap in a source needed a newer log "
-                    "format\"");
-    }
-}
-
 int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
@@ -373,8 +341,6 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
         if (changed) {
             floor_list_read(&s->floors, registry);
         }
-        s->for_0_9 = rollout_formats(registry) < RELEASE_0_17;
-        owe(s);
         erasure_table_follow(s->erasures, registry);
         tell_progress(s);
     }
@@ -423,7 +389,7 @@ int log_scrubber_configure(struct log_scrubber *s,
     log_budget_limit(log, config->log.bytes_max, config->log.index_bytes_max);
     index_usage_retained(log_index(log), names, count, before);
     configure_sinks(&s->sinks, config, s->options.registry);
-    owe(s);
+    log_window_owe(s->options.log, &s->owed);
     rc = rc != 0 ? rc : log_window_change(log, all, total, now_ms, why);
     rc = rc != 0 ? rc : log_latest_elect(log, why);
     index_usage_retained(log_index(log), names, count, after);
@@ -453,7 +419,7 @@ enum event_blank log_scrubber_judge(void *context,
     if (log_scrubber_is_erased(&entries, record)) {
         return EVENT_BLANK_ERASED;
     }
-    return !keeps_format(s) && log_scrub_is_dead(s->options.log, place, record)
+    return log_scrub_is_dead(s->options.log, place, record)
                ? EVENT_BLANK_EXPIRED
                : EVENT_NOT_BLANK;
 }
@@ -475,8 +441,7 @@ int log_scrubber_review(struct log_scrubber *s,
     s->owed.linked_from = linked_from;
     s->owed.any_from = any_from;
     s->owed.removals_from = removals_from;
-    owe(s);
-    report_format(s);
+    log_window_owe(s->options.log, &s->owed);
     if (s->copies.refused > 0) {
         logger_line(LOGGER_LOG_SCRUB_FAILED,
                     "reason=\"the list of erasures is full, so %zu copies of "

@@ -3,8 +3,7 @@
  * pass scrubs the log (storage/upkeep/log_scrub.h) and then wipes its files
  * (log_wipe.h), in steps between commits. An erasure starts a pass at once,
  * which reads only its own events. A pass for expired events
- * runs three times in each `log.scrub_after`, and pauses for those. While an
- * upgrade from 0.9.0 is not final, only erasures make records blank.
+ * runs three times in each `log.scrub_after`, and pauses for those.
  *
  * A node that has erasures also wipes when many pages have changed, so that the
  * next erasure need not wait for them.
@@ -32,7 +31,6 @@ struct log_scrubber_options {
     struct erasure_progress *progress; /* may be NULL */
     struct metrics *metrics;
     uint64_t scrub_after_ms; /* 0: only erasures start a pass */
-    uint64_t node;
     uint64_t seed;
 };
 

@@ -7,7 +7,6 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
-#include "src/node/config/rollout.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/log_taken.h"
@@ -235,9 +234,7 @@ void log_trimmer_configure(struct log_trimmer *t)
         t->scrubber != NULL ? log_scrubber_registry(t->scrubber) : NULL;
 
     if (registry != NULL) {
-        log_budget_configure(t->log,
-                             2 * (uint64_t)registry_bytes(registry),
-                             rollout_formats(registry) >= RELEASE_0_18);
+        log_budget_configure(t->log, 2 * (uint64_t)registry_bytes(registry));
     }
 }
 

@@ -8,7 +8,6 @@
 #include "src/io/log/peer_batch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
-#include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
 #include "storage/log/log_break.h"
@@ -235,16 +234,6 @@ static void prune(struct log_thread *t)
     tell_pruned(t, log_crowd_prune(&t->crowd, &t->work, &why), &why);
 }
 
-/* 0.18.0 ignores the log's mark, so it could fork the origin after a crash. A
- * log that has the mark runs that risk already, and skips the lookup. */
-static bool may_send_eagerly(const struct log_thread *t)
-{
-    struct registry *registry = log_scrubber_registry(t->options.scrubber);
-
-    return log_sent_eagerly(t->options.log) || registry == NULL ||
-           rollout_formats(registry) >= RELEASE_0_19;
-}
-
 /* Without a doubt, the log has every eager event of the earlier turns, so only
  * the peers that will get further ones are holders. False: the log refused. */
 static bool set_holders(struct log_thread *t, bool sends)
@@ -264,7 +253,7 @@ static bool set_holders(struct log_thread *t, bool sends)
 /* A full log refuses a publish before any peer has it. */
 static void send_eagerly(struct log_thread *t, const struct commit_eager *eager)
 {
-    if (eager->own->record_bytes <= EAGER_BYTES_MAX && may_send_eagerly(t) &&
+    if (eager->own->record_bytes <= EAGER_BYTES_MAX &&
         log_append_prepare(t->options.log, eager->events, eager->count) &&
         set_holders(t, true)) {
         t->sent_eagerly = true;

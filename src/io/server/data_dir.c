@@ -9,6 +9,7 @@
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/server/resume_file.h"
+#include "src/node/config/rollout.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "storage/archive/archive_file.h"
 
@@ -60,6 +61,27 @@ static bool lists_peers(const char *dir)
 static bool has_peers(const struct data_dir *d)
 {
     return d->use == DATA_DIR_MEMBER && lists_peers(d->path);
+}
+
+int data_dir_check_hold(const char *dir, struct why *why)
+{
+    struct registry *r = registry_new(0, (struct guard){0});
+    struct registry_file file;
+    int rc = registry_file_open(&file, dir, r, why);
+
+    if (rc == 0 && !rollout_can_hold(r) &&
+        data_dir_has(&(struct data_dir){.path = dir},
+                     files[MANIFEST_LOG].name)) {
+        rc = why_set(why,
+                     RC_UNSUPPORTED,
+                     "upgrade.hold: data_dir keeps the formats of a release "
+                     "before 0.%d.0, which this release cannot write. Make a "
+                     "backup and remove upgrade.hold, or run 0.21.0 until you "
+                     "no longer need the way back",
+                     RELEASE_OLDEST);
+    }
+    registry_free(r);
+    return rc;
 }
 
 int data_dir_check_alone(const char *dir, struct why *why)

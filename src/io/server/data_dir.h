@@ -46,6 +46,10 @@ int data_dir_check(struct data_dir *d, struct log *log, struct why *why);
  */
 int data_dir_check_alone(const char *dir, struct why *why);
 
+/* For a node with upgrade.hold, before it writes anything. RC_UNSUPPORTED: it
+ * cannot keep the way back. Other errors as registry_file_open(). */
+[[nodiscard]] int data_dir_check_hold(const char *dir, struct why *why);
+
 bool data_dir_has(const struct data_dir *d, const char *name);
 
 #endif

@@ -38,7 +38,6 @@ int resume_file_open(struct resume_file *f,
                                 why);
     }
     format = resume_format_loaded(store);
-    f->had_version = format > 0;
     if (rc == 0 && format > RESUME_FORMAT) {
         rc = file_too_new(why, f->path);
     }

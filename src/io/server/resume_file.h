@@ -19,8 +19,7 @@ struct resume_file {
     size_t first_bytes;      /* when it was written anew */
     struct file_draft draft; /* while it is written anew */
     bool unfinished;         /* a save needs more steps */
-    bool closing;     /* the next start is faster if it is written anew */
-    bool had_version; /* as those of 0.17.0 and later have */
+    bool closing; /* the next start is faster if it is written anew */
 };
 
 /* Read it into a new store. Fails as registry_file_open(). */

@@ -140,16 +140,13 @@ static void write_alone(const struct server_threads *threads)
         &common->status, stat.origin, urls, &common->issuers.set);
 }
 
-/* What `weir status` shows of the configuration: the compatibility level, the
- * state of an upgrade, undeclared namespaces that still have events,
- * and the use of each limit.
- * The text has lines only for what differs from a new cluster. */
-
+/* What `weir status` shows of the configuration: the state of an upgrade, and
+ * undeclared namespaces that still have events. The text has lines only for
+ * what differs from a new cluster. */
 static void write_config(struct server_common *c, bool json, struct buffer *out)
 {
     CLEANUP(texts_done) struct texts undeclared = {0};
     struct config_snapshot *config;
-    enum compatibility level;
 
     pthread_mutex_lock(&c->status.lock);
     config = config_snapshot_ref(c->config);
@@ -161,16 +158,11 @@ static void write_config(struct server_common *c, bool json, struct buffer *out)
             texts_add(&undeclared, name);
         }
     }
-    level = config->compatibility;
     config_snapshot_unref(config);
     if (json) {
-        json_edit_text(out, "compatibility", rollout_compatibility_name(level));
         rollout_write_json(c->shared.registry, out);
         json_edit_list(out, "undeclared", &undeclared);
         return;
-    }
-    if (level == COMPATIBILITY_0_9) {
-        buffer_text(out, "compatibility  0.9\n");
     }
     rollout_write_text(c->shared.registry, out);
     for (size_t i = 0; i < undeclared.count; i++) {

@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/backend/worker.h"
-#include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
@@ -176,10 +175,9 @@ static void follow_upgrade(struct server_common *c,
 {
     struct registry *registry = c->shared.registry;
     uint64_t wall_ms = clock_now().wall_ms;
-    enum release formats;
+    unsigned formats;
 
     rollout_announce(registry, wall_ms, c->node, config->upgrade_hold);
-    rollout_note_setting(registry, wall_ms, config->compatibility_setting);
     if (c->options->cluster == NULL && rollout_agrees(registry, c->node)) {
         rollout_finalize(registry, wall_ms);
     }
@@ -188,9 +186,8 @@ static void follow_upgrade(struct server_common *c,
         (c->config == NULL && formats < RELEASE_CURRENT)) {
         logger_line(formats < RELEASE_CURRENT ? LOGGER_UPGRADE_PENDING
                                               : LOGGER_UPGRADE_FINAL,
-                    "formats=0.%u compatibility=%s",
-                    formats,
-                    rollout_compatibility_name(config->compatibility));
+                    "formats=0.%u",
+                    formats);
     }
     c->formats = formats;
 }
@@ -302,7 +299,6 @@ static int open_catalog(struct server_common *c, struct why *why)
         .progress = &c->progress,
         .metrics = c->log_metrics,
         .scrub_after_ms = c->options->log_thread.scrub_after_ms,
-        .node = c->node,
         .seed = server_common_random()});
     rc = log_scrubber_configure(c->scrubber, c->config, why);
     if (rc == 0 && !c->shared.dir.archive_is_applied) {
@@ -321,16 +317,7 @@ static int open_shared(struct server_common *c, struct why *why)
     rc = server_shared_open(
         &c->shared, c->node, c->options, &c->config, &c->progress, why);
     if (rc == 0) {
-        rollout_open(
-            c->shared.registry,
-            clock_now().wall_ms,
-            &(struct rollout_directory){
-                .node = c->node,
-                .resumes_had_version = c->shared.resumes_file.had_version,
-                .had_events = stat.last_place > 0 &&
-                              c->shared.dir.manifest.writes[MANIFEST_LOG] == 0,
-                .had_members = data_dir_has(&c->shared.dir, CLUSTER_TABLE_FILE),
-                .log_is_raised = log_is_raised(c->log)});
+        rollout_open(c->shared.registry, clock_now().wall_ms);
         c->formats = rollout_formats(c->shared.registry);
     }
     return rc;

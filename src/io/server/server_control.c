@@ -24,15 +24,7 @@ void server_control_tell_sources(const struct server_control *c)
 {
     const struct server_common *common = c->threads->common;
     const size_t count = common->in_force->engine_count;
-    struct engine_settings engines[ENGINE_SETTINGS_COUNT_MAX];
-
-    for (size_t i = 0; i < count; i++) {
-        engines[i] = common->in_force->engines[i];
-        if (engines[i].constraints == ENGINE_CONSTRAINTS_AUTO &&
-            common->config->compatibility == COMPATIBILITY_0_9) {
-            engines[i].constraints = ENGINE_CONSTRAINTS_FALSE;
-        }
-    }
+    const struct engine_settings *engines = common->in_force->engines;
 
     /* A writer creates an outbox too, if it comes before the reader. */
     if (c->threads->backends != NULL) {

@@ -6,7 +6,6 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "src/node/cell/cell_state.h"
-#include "src/node/config/rollout.h"
 #include "src/node/erasure/erasure_archive.h"
 
 #include <inttypes.h>
@@ -47,14 +46,12 @@ static bool is_needed(struct cell_topic *t,
            !erasure_archive_has_expired(t->options.registry, e);
 }
 
-/* Until an upgrade is final, no erasure leaves the registry to make room. */
 static bool has_room(const struct cell_topic *t, size_t bytes_max)
 {
     struct registry *r = t->options.registry;
 
     return registry_archive_of(r)->waiting_bytes + t->mirror.news.len <
-               bytes_max ||
-           rollout_formats(r) < RELEASE_0_18;
+           bytes_max;
 }
 
 static bool admit(struct cell_topic *t,

@@ -34,8 +34,6 @@ struct shard_limits {
     uint64_t keepalive_ms;          /* between two ka */
     uint64_t connection_timeout_ms; /* told in connection_ack */
     uint64_t subscribe_pause_ms;    /* delivery_pause.h; 0: none */
-    bool late_errors;               /* for every client: ws_end.h */
-    bool resume_uuids_only;         /* and no other random id: resume_id.h */
 
     /* For the loop around the shard. */
     size_t connections_max; /* of all shards together */
@@ -102,10 +100,8 @@ struct config_snapshot {
     size_t sink_count;
     const struct namespace_rules **sources; /* of all APIs, with a source */
     size_t source_count;
-    struct texts engines;             /* the names in this node's file */
-    char *cell_name;                  /* NULL: there is no control topic */
-    enum compatibility compatibility; /* in effect, so never AUTO */
-    enum compatibility compatibility_setting;
+    struct texts engines; /* the names in this node's file */
+    char *cell_name;      /* NULL: there is no control topic */
     bool upgrade_hold;
     bool dev_default; /* see settings.h */
     struct config_log log;

@@ -1,79 +1,50 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of a cluster's upgrade, and its compatibility level. Both are in
- * the registry, where earlier releases carry them along unread:
+/* The state of a cluster's upgrade. It is in the registry:
  *
- *     "upgrade/origin"      the release that the cluster came from; the first
- *                           value stays
  *     "upgrade/formats"     the oldest release that must be able to open what
  *                           the nodes write; absent if none ever had to
  *     "upgrade/member/ID"   a member's release, and u8 upgrade.hold
  *     "upgrade/ended/ID"    a release that cannot open that member's data
- *     "upgrade/guess"       the origin 0.9 is a guess; u8 the level that a
- *                           restored backup had set, or AUTO
- *     ".release"            the release that last used this directory, and u8
- *                           its setting `compatibility`; for backups
+ *     ".release"            the release that last used this directory, and a
+ *                           u8 that is unused; for backups
  *
  * A release is a u16. An older member or older data lowers `formats`. The
  * upgrade becomes final, which raises it, when every member is linked, runs
  * this release and does not hold the upgrade.
  *
  * Code that writes a new format waits until rollout_formats() has reached its
- * release. If a request cannot wait, it calls rollout_end_rollback(). */
+ * release. If a request cannot wait, it calls rollout_end_rollback() and logs
+ * upgrade.no_rollback. */
 #ifndef NODE_CONFIG_ROLLOUT_H
 #define NODE_CONFIG_ROLLOUT_H
 
 #include "cluster/shared/registry.h"
 
-/* The numbers are stored. */
-enum release {
-    RELEASE_0_9 = 9, /* or earlier */
-    RELEASE_0_17 = 17,
-    RELEASE_0_18 = 18,
-    RELEASE_0_19 = 19,
-    RELEASE_CURRENT = RELEASE_0_19,
-};
+/* A release is known by the one that introduced its formats, so 19 stands for
+ * 0.19.0 and all later ones. RELEASE_OLDEST is the first whose formats this
+ * release can write. The unit test raises RELEASE_CURRENT. */
+#define RELEASE_OLDEST 19
+#ifndef RELEASE_CURRENT
+#define RELEASE_CURRENT 19
+#endif
 
-/* Only the setting `compatibility` can be AUTO. The numbers are stored. */
-enum compatibility {
-    COMPATIBILITY_AUTO,
-    COMPATIBILITY_0_9,
-    COMPATIBILITY_0_17,
-};
+unsigned rollout_formats(struct registry *r);
 
-enum compatibility rollout_compatibility(struct registry *r,
-                                         enum compatibility setting);
-const char *rollout_compatibility_name(enum compatibility level);
+/* Whether the release that last used this directory, and any that a pending
+ * upgrade waits for, can open what this one writes. */
+bool rollout_can_hold(struct registry *r);
 
-enum release rollout_formats(struct registry *r);
+/* Record that this release uses the directory, and keep the formats of the one
+ * that did before. An upgrade from before RELEASE_OLDEST becomes final. */
+void rollout_open(struct registry *r, uint64_t wall_ms);
 
-/* A data directory, as it was found. */
-struct rollout_directory {
-    uint64_t node;
-    bool resumes_had_version;
-    bool had_events;
-    bool had_members;
-    bool log_is_raised; /* to a format that 0.9.0 cannot open */
-};
-
-/* Record which release has used the directory. Call it before anything else
- * writes to `r`. */
-void rollout_open(struct registry *r,
-                  uint64_t wall_ms,
-                  const struct rollout_directory *d);
-
-/* These six write only what has changed. */
+/* These four write only what has changed. */
 
 /* Announce this node's own release. */
 void rollout_announce(struct registry *r,
                       uint64_t wall_ms,
                       uint64_t node,
                       bool hold);
-
-/* Record this node's setting. Where the origin is a guess, the setting also
- * chooses the formats until the upgrade is final. */
-void rollout_note_setting(struct registry *r,
-                          uint64_t wall_ms,
-                          enum compatibility setting);
 
 /* Keep the formats of the release that a member has announced. */
 void rollout_note_member(struct registry *r, uint64_t wall_ms, uint64_t node);
@@ -86,7 +57,7 @@ void rollout_finalize(struct registry *r, uint64_t wall_ms);
 bool rollout_end_rollback(struct registry *r,
                           uint64_t wall_ms,
                           uint64_t node,
-                          enum release release);
+                          unsigned release);
 
 bool rollout_agrees(struct registry *r, uint64_t node);
 

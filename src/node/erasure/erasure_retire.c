@@ -19,17 +19,11 @@
 #define FEEDS_MS 1000
 
 struct retire_choice {
-    bool allowed;
     uint64_t edition;
     const struct erasure_entry **entries;
     size_t count;
     size_t kept_bytes;
 };
-
-static bool is_allowed(const struct erasure_retire *r)
-{
-    return rollout_formats(r->registry) >= RELEASE_0_18;
-}
 
 static void choose(struct map_node *node, void *context)
 {
@@ -38,7 +32,7 @@ static void choose(struct map_node *node, void *context)
 
     if (e->bytes > ARCHIVE_ITEM_BYTES_MAX && !e->fetched) {
         c->kept_bytes += e->bytes;
-    } else if (e->edition <= c->edition && (c->allowed || e->fetched)) {
+    } else if (e->edition <= c->edition) {
         c->entries[c->count++] = e;
     }
 }
@@ -74,8 +68,7 @@ static int move_some(struct erasure_retire *r, struct why *why)
     CLEANUP(buffer_done) struct buffer items = {.cap = SIZE_MAX / 4};
     AUTO_FREE const struct erasure_entry **entries =
         alloc_raw((r->table->entries.count + 1) * sizeof(void *));
-    struct retire_choice c = {
-        .allowed = is_allowed(r), .edition = r->edition, .entries = entries};
+    struct retire_choice c = {.edition = r->edition, .entries = entries};
     size_t count = 0;
     int rc;
 
@@ -185,9 +178,8 @@ int erasure_retire_step(struct erasure_retire *r,
     registry_archive_of(r->registry)->fetched_bytes = t->fetched_bytes;
     r->kept_bytes = smaller(r->kept_bytes, t->bytes);
     registry_archive_of(r->registry)->waiting_bytes = t->bytes - r->kept_bytes;
-    if (r->edition == 0 &&
-        (t->fetched_bytes > 0 ||
-         (t->bytes >= r->kept_bytes + ERASURE_RETIRE_BYTES && is_allowed(r)))) {
+    if (r->edition == 0 && (t->fetched_bytes > 0 ||
+                            t->bytes >= r->kept_bytes + ERASURE_RETIRE_BYTES)) {
         r->edition = t->edition;
         r->due_ms = now.mono_ms + (t->fetched_bytes > 0 ? 0 : FEEDS_MS);
     }

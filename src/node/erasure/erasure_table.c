@@ -7,7 +7,6 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "src/node/config/rollout.h"
 #include "src/node/erasure/erasure_archive.h"
 
 #include <stdlib.h>
@@ -504,17 +503,14 @@ bool erasure_table_recall(struct erasure_table *t,
     const struct erasure e = erasure_table_get(t, id, &item);
     bool archived = entry != NULL ? erasure_replaces(&e, &entry->erasure)
                                   : e.pattern.len > 0;
-    bool shares =
-        rollout_formats(r) < RELEASE_0_18 && t->bytes < ERASURE_TABLE_BYTES_MAX;
     bool inherited = e.pattern.len > 0 && t->archive != NULL &&
                      e.time_ms <= registry_archive_of(r)->inherited_ms &&
                      map_find(&t->recalled, key) == NULL;
 
-    if (archived && (shares || inherited) &&
+    if (archived && inherited &&
         t->fetched_bytes < REGISTRY_ARCHIVE_FETCHED_BYTES_MAX) {
         buffer_blob(&change,
-                    bytes_text(REGISTRY_KEY(
-                        shares ? ERASURE_PREFIX : ERASURE_FETCHED_PREFIX, id)));
+                    bytes_text(REGISTRY_KEY(ERASURE_FETCHED_PREFIX, id)));
         buffer_blob(&change, bytes_from(buffer_view(&item), sizeof(id)));
         /* A less exact form must not replace the one that a peer has. */
         registry_put_all(

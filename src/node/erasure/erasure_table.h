@@ -153,8 +153,7 @@ struct erasure erasure_table_get(const struct erasure_table *t,
 
 /* Return an archived erasure to the registry if a log may still have its
  * events. An earlier process may have applied it to another copy of the log, so
- * each process applies it once more. While a member may run 0.17.0, which reads
- * no archive, the links carry it too. False: this node must try again. */
+ * each process applies it once more. False: this node must try again. */
 bool erasure_table_recall(struct erasure_table *t,
                           struct registry *r,
                           uint64_t id,

@@ -5,7 +5,6 @@
 
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/config/rollout.h"
 #include "src/node/delivery/eligibility.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/format.h"
@@ -81,10 +80,7 @@ void replay_ended_follow(struct shard *shard,
     e->log = *log;
     e->behind_ms = behind_ms;
     e->in_cursors |= log->any || log->damage != 0 || behind_ms > 0;
-    e->process =
-        o->registry == NULL || rollout_formats(o->registry) >= RELEASE_0_18
-            ? larger(process, CURSOR_PROCESS_MIN)
-            : 0;
+    e->process = larger(process, CURSOR_PROCESS_MIN);
     e->due_ms = shard->now.mono_ms + LOOK_MS;
 }
 

@@ -43,7 +43,7 @@ struct replay_ended {
     size_t reader_count; /* subscriptions of values */
     uint64_t due_ms;
     struct ended_state log; /* live readers are told up to its stamp */
-    uint64_t process;       /* 0: an older release must read the cursors */
+    uint64_t process;       /* 0 before the first look at the log */
     bool in_cursors;        /* they need their `ended` */
     uint64_t behind_ms;     /* since when `log` is behind; 0: it is not */
 

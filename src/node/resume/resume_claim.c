@@ -106,12 +106,9 @@ bool resume_claim_init(struct resume_claim *ret,
     if (!rules->history || rules->resume_ms == 0) {
         return false;
     }
-    ret->random =
-        value.len > 0 ||
-        (shard->options.rules.limits->resume_uuids_only
-             ? text_is_uuid(msg->id)
-             : resume_id_is_random(
-                   msg->id, channel_name_view(pattern), shard->now.wall_ms));
+    ret->random = value.len > 0 ||
+                  resume_id_is_random(
+                      msg->id, channel_name_view(pattern), shard->now.wall_ms);
     ret->by_value = value.len > 0;
     ret->may_lack_values = ret->by_value || rules->resume_after_unsubscribe;
     ret->by_user = !ret->by_value &&

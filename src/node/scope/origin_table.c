@@ -6,7 +6,6 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/shared/registry_key.h"
-#include "src/node/config/rollout.h"
 
 #include <stdlib.h>
 
@@ -45,8 +44,7 @@ const struct cursor_table *origin_table_used(struct origin_table *t)
         uint64_t id;
 
         t->edition = registry_edition(r);
-        id = rollout_formats(r) >= RELEASE_0_18 ? registry_get_u64(r, USED_KEY)
-                                                : 0;
+        id = registry_get_u64(r, USED_KEY);
         if (id != t->used.id) {
             (void)load(r, id, &t->used);
         }
@@ -152,7 +150,7 @@ void origin_table_renew(struct registry *r,
         common += vector_knows(have, old.entries[i].origin);
     }
     if (old.count + now.count < 2 * common + ORIGIN_TABLE_STEP ||
-        now.count == 0 || rollout_formats(r) < RELEASE_0_18) {
+        now.count == 0) {
         return;
     }
     vector_put_entries(&value, now.entries, now.count);

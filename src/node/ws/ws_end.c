@@ -29,11 +29,6 @@
 /* An outage closes a connection after once to twice this time. */
 #define OUTAGE_MS 2000
 
-static bool takes_late_errors(const struct client *c)
-{
-    return c->extended || c->shard->options.rules.limits->late_errors;
-}
-
 void ws_end_connection(struct client *client,
                        struct moment now,
                        enum problem problem)
@@ -51,7 +46,7 @@ void ws_end_connection(struct client *client,
         client->leaving = true;
         return;
     }
-    if (takes_late_errors(client) || !client->listed) {
+    if (client->extended || !client->listed) {
         ws_output_error(
             client, "connection_error", bytes_of(NULL, 0), problem, NULL);
     } else {
@@ -71,7 +66,7 @@ void ws_end_subscription(struct subscription *s,
     CLEANUP(referral_done) struct referral referral = {0};
     struct client *c = s->client;
 
-    if (!takes_late_errors(c) ||
+    if (!c->extended ||
         ((problem == PROBLEM_TOKEN_ENDED || problem == PROBLEM_AUTHORIZER ||
           problem == PROBLEM_SOURCE_CHANGED ||
           problem == PROBLEM_KEEP_CHANGED) &&

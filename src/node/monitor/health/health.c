@@ -847,14 +847,6 @@ static void check_config(struct health *h, struct bytes stats)
             "Declare it again before they expire, if you need them.",
             HEALTH_NAME(name));
     }
-    if (json_value_true(json_value_at(stats, "upgrade.level_guessed"))) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "compatibility_guessed",
-                        (struct health_about){0},
-                        "Level 0.9 is a guess. Set compatibility to 0.17 for "
-                        "data from 0.17.0, or to 0.9 for older data.");
-    }
     if (json_value_is(json_value_at(stats, "upgrade.state"), "held")) {
         health_list_add(&h->list,
                         HEALTH_WARNING,
