@@ -160,11 +160,6 @@ static void stat_known(struct log *log, struct log_stat *stat)
     stat->journal_lost = log->journaling.lost;
 }
 
-bool log_is_raised(const struct log *log)
-{
-    return log->format.raised > 0;
-}
-
 void log_stat(struct log *log, struct log_stat *ret)
 {
     struct log_stat stat = {.event_count = index_count(log->index),

@@ -30,22 +30,16 @@
 #include "storage/log/record.h"
 #include "storage/manifest.h"
 
-/* The format that is written, and the oldest that log_open() migrates. A log
- * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
- * node without sources can go back to an earlier release. For the same reason
- * it has LOG_FORMAT_JOURNAL only from its first append until it is closed,
- * LOG_FORMAT_BLANK only from its first blank record, LOG_FORMAT_END only from
- * its first record that ends a stream, LOG_FORMAT_LATEST only from its first
- * namespace with `keep = latest` or record with a version, and LOG_FORMAT_SPLIT
- * only once its file is short of room for long values (log_split.h). These four
- * are permanent, and each allows the records of those before it. */
+/* A log has LOG_FORMAT_CURRENT, and beside it a *base format* that says what it
+ * holds at the moment: LOG_FORMAT_JOURNAL from its first append until it is
+ * closed, LOG_FORMAT_ENGINE while it lists a partition of an engine, and
+ * otherwise LOG_FORMAT_VERSION. Formats before LOG_FORMAT_WITH_BASE have only
+ * that number. log_open() migrates every format from LOG_FORMAT_OLDEST on. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
 #define LOG_FORMAT_JOURNAL 4
-#define LOG_FORMAT_BLANK 5
-#define LOG_FORMAT_END 6
-#define LOG_FORMAT_LATEST 7
-#define LOG_FORMAT_SPLIT 8
+#define LOG_FORMAT_WITH_BASE 5
+#define LOG_FORMAT_CURRENT 8
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -194,9 +188,6 @@ bool log_holders(struct log *log, struct vector *ret);
 int log_set_holders(struct log *log,
                     const struct vector *holders,
                     struct why *why);
-
-/* Whether the log has LOG_FORMAT_BLANK or a later format. */
-bool log_is_raised(const struct log *log);
 
 /* Whether events wait in the journal, so that a change other than an append
  * would cost an additional transaction. */

@@ -27,7 +27,7 @@ struct batch_size {
     uint64_t record_bytes;
     uint64_t pages; /* new ones in LMDB, at most; without COPIED_PAGES */
     bool too_large;
-    unsigned format; /* the permanent one that they need */
+    bool any_blank;
 };
 
 static struct batch_size measure(const struct log *log,
@@ -44,11 +44,7 @@ static struct batch_size measure(const struct log *log,
         uint64_t len = record_len(e);
 
         size.record_bytes += len;
-        if ((e->time_ms | e->end | e->blank) != 0) {
-            size.format = (unsigned)larger(
-                size.format,
-                log_format_for(e->sequence, e->time_ms, e->end, e->blank));
-        }
+        size.any_blank |= e->blank != EVENT_NOT_BLANK;
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
@@ -198,10 +194,7 @@ static int store(struct log *log,
         }
         has_room = log_grow_prepare(log, pages);
     }
-    /* Only a transaction changes the format. */
-    log_raise_format(log, size.format);
-    if (has_room && log->format.journal && !f->moves &&
-        log->format.raised == log->format.raised_stored) {
+    if (has_room && log->format.journal && !f->moves) {
         error = log_journal_write(log, f->events, f->count, size.record_bytes);
         log->journaling.pages += error == 0 ? size.pages : 0;
     } else if (has_room) {
@@ -282,7 +275,7 @@ int log_append(struct log *log,
         return rc;
     }
     log_append_settle(log, events, count);
-    for (size_t n = 0; size.format != 0 && n < count; n++) {
+    for (size_t n = 0; size.any_blank && n < count; n++) {
         if (events[n]->blank == EVENT_BLANK_ERASED) {
             index_window_mark(log->index, INDEX_TO_SKIP, events[n]->place);
         }

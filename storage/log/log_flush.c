@@ -229,7 +229,7 @@ int log_flush(struct log *log, const struct log_flush *f)
     log->journaling.pages = 0;
     log->journaling.node_place = 0;
     log->format.engine = r.engine;
-    log->format.raised_stored = log->format.raised;
+    log->format.is_older = false;
     log->taken.saved = true;
     log->taken.stepped = log->taken.due = false;
     return 0;
@@ -303,9 +303,7 @@ static int create_parts(struct log *log)
         return error;
     }
     pthread_rwlock_wrlock(&log->map_lock);
-    error = log_split_open(txn, MDB_CREATE, &parts);
-    error = log_txn_end(
-        txn, error != 0 ? error : log_meta_allow(log, txn, LOG_FORMAT_SPLIT));
+    error = log_txn_end(txn, log_split_open(txn, MDB_CREATE, &parts));
     log_split_set_handle(log->env, error == 0 ? parts : 0);
     pthread_rwlock_unlock(&log->map_lock);
     return error;
@@ -327,7 +325,9 @@ int log_flush_journal(struct log *log)
 
 int log_flush_close(struct log *log)
 {
-    int error = log->format.journal ? flush_journal(log, true) : 0;
+    int error = log->format.journal || log->format.is_older
+                    ? flush_journal(log, true)
+                    : 0;
 
     if (error == 0) {
         log_journal_remove(log);

@@ -5,9 +5,9 @@
  * A number has 8 bytes, and a pair is two numbers. The keys are:
  *
  * "format": the format number. In formats 5 to 8, "base_format" has the
- * format that the log would otherwise have.
+ * base format (log.h).
  *
- * "journal": in format 4, the journal's generation, the place of its first
+ * "journal": in base format 4, the journal's generation, the place of its first
  * record, its size in bytes, the format without it (2 or 3), and optionally
  * the last generation that had entries.
  *
@@ -26,7 +26,7 @@
  * with hidden events has two pairs, and the first has its highest hidden
  * sequence. If the key is absent, all events are visible.
  *
- * "base_end" and "version": in format 7, the place behind the last value
+ * "base_end" and "version": the place behind the last value
  * that trimming has passed, and the highest version ever stored.
  *
  * "forgotten": for each origin, the origin, its last forgotten removal, and
@@ -70,8 +70,7 @@
  *
  * On opening, the node compares the stored place and sequences with those of
  * its records, and takes the higher ones. If the last record is damaged, the
- * clock prevents the reuse of its sequence. A batch that raises the format
- * bypasses the journal. Format 1 has no "taken". */
+ * clock prevents the reuse of its sequence. Format 1 has no "taken". */
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
@@ -363,13 +362,11 @@ bool log_meta_format(struct log *log,
     if (!get_u64(log, txn, KEY_FORMAT, ret)) {
         return false;
     }
-    if (*ret >= LOG_FORMAT_BLANK && *ret <= LOG_FORMAT_SPLIT) {
-        log->format.raised_stored = (unsigned)*ret;
-        log_raise_format(log, log->format.raised_stored);
-        if (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
-            *ret >= LOG_FORMAT_BLANK) {
-            return false;
-        }
+    log->format.is_older = *ret < LOG_FORMAT_CURRENT;
+    if (*ret >= LOG_FORMAT_WITH_BASE && *ret <= LOG_FORMAT_CURRENT &&
+        (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
+         *ret >= LOG_FORMAT_WITH_BASE)) {
+        return false;
     }
     if (*ret != LOG_FORMAT_JOURNAL) {
         return *ret >= LOG_FORMAT_OLDEST;
@@ -399,7 +396,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_SPLIT);
+                       LOG_FORMAT_CURRENT);
     }
     log->format.opened = (unsigned)format;
     log->format.engine = format == LOG_FORMAT_ENGINE;
@@ -455,7 +452,6 @@ int log_meta_save_format(struct log *log,
                          const struct journal_start *journal)
 {
     uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
-    unsigned raised = log->format.raised;
     int error = journal != NULL
                     ? save_journal(log, txn, format, journal)
                     : log_txn_delete_key(txn, log->meta, KEY_JOURNAL);
@@ -463,21 +459,11 @@ int log_meta_save_format(struct log *log,
     if (error == 0) {
         error = put_u64(log,
                         txn,
-                        raised > 0 ? KEY_BASE_FORMAT : KEY_FORMAT,
+                        KEY_BASE_FORMAT,
                         journal != NULL ? LOG_FORMAT_JOURNAL : format);
     }
-    return error == 0 && raised > 0 ? put_u64(log, txn, KEY_FORMAT, raised)
-                                    : error;
-}
-
-int log_meta_allow(struct log *log, MDB_txn *txn, unsigned format)
-{
-    log_raise_format(log, format);
-    return log_meta_save_format(log,
-                                txn,
-                                log->format.engine,
-                                log->format.journal ? &log->journal.start
-                                                    : NULL);
+    return error != 0 ? error
+                      : put_u64(log, txn, KEY_FORMAT, LOG_FORMAT_CURRENT);
 }
 
 void log_meta_manifest(struct log *log, MDB_txn *txn, struct manifest *ret)
@@ -545,9 +531,7 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
 
 int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end)
 {
-    int error = log_meta_allow(log, txn, LOG_FORMAT_LATEST);
-
-    return error != 0 ? error : put_u64(log, txn, KEY_BASE_END, end);
+    return put_u64(log, txn, KEY_BASE_END, end);
 }
 
 int log_meta_save(struct log *log, MDB_txn *txn)

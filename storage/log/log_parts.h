@@ -31,11 +31,7 @@ struct log_formats {
     unsigned opened; /* the format that log_open() found */
     bool engine;     /* LOG_FORMAT_ENGINE is on disk */
     bool journal;    /* LOG_FORMAT_JOURNAL is */
-
-    /* The permanent format, from LOG_FORMAT_BLANK on; 0: none. The journal
-     * takes no batch until it is stored. */
-    unsigned raised;
-    unsigned raised_stored;
+    bool is_older;   /* LOG_FORMAT_CURRENT is not */
 };
 
 /* The journal's file, and what its records need in LMDB (log_journal.c). */

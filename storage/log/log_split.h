@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Long values in parts of one page (LOG_FORMAT_SPLIT).
+/* Long values in parts of one page.
  *
  * LMDB needs adjacent pages for a value that is longer than a page, but
  * eviction and erasure free scattered ones. Once a log has the database

@@ -18,29 +18,6 @@ static inline struct log_origin *log_origin_find(const struct log *log,
                : NULL;
 }
 
-/* The next transaction that saves the format writes at least this one. */
-static inline void log_raise_format(struct log *log, unsigned format)
-{
-    if (format > log->format.raised) {
-        log->format.raised = format;
-    }
-}
-
-/* The permanent format that an event needs; 0: none. */
-static inline unsigned log_format_for(uint64_t sequence,
-                                      uint64_t time_ms,
-                                      bool end,
-                                      uint8_t blank)
-{
-    if (time_ms > 0 && !event_is_engine(sequence)) {
-        return LOG_FORMAT_LATEST;
-    }
-    if (end) {
-        return LOG_FORMAT_END;
-    }
-    return blank != EVENT_NOT_BLANK ? LOG_FORMAT_BLANK : 0;
-}
-
 /* The directory (log_directory.c). */
 
 /* The path of the file `name` in it, which the caller frees. */
@@ -187,16 +164,12 @@ int log_meta_save_origins(struct log *log,
                           const struct vector_entry *skip,
                           bool *ret_engine);
 
-/* Write LOG_FORMAT_ENGINE, or else the plain format. With `journal`, write
- * LOG_FORMAT_JOURNAL around it. */
+/* Write the current format. Its base is LOG_FORMAT_ENGINE, or else the plain
+ * one. With `journal`, write LOG_FORMAT_JOURNAL around that. */
 int log_meta_save_format(struct log *log,
                          MDB_txn *txn,
                          bool engine,
                          const struct journal_start *journal);
-
-/* Raise the permanent format to at least this one, in a transaction of
- * log_flush_begin(). */
-int log_meta_allow(struct log *log, MDB_txn *txn, unsigned format);
 
 /* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
  * number is then that of the format without it. False: damaged. */
@@ -351,7 +324,7 @@ int log_flush_origins(struct log *log, const struct vector_entry *skip);
 /* Make the pages that the last transaction has freed available to the next. */
 int log_flush_release_pages(struct log *log);
 
-/* Take LOG_FORMAT_SPLIT, and split long values from now on (log_split.h). */
+/* Split long values from now on (log_split.h). */
 int log_flush_split(struct log *log);
 
 /* Return to a format without a journal, and remove the file. */

@@ -530,23 +530,6 @@ int log_window_revive(struct log *log, struct why *why)
     return rc;
 }
 
-/* An older release would trim the values. Without room on the disk, the next
- * append stores the format. */
-static int protect_values(struct log *log, struct why *why)
-{
-    int error;
-
-    if (!log->spaces.latest || log->read_only ||
-        log->format.raised >= LOG_FORMAT_LATEST) {
-        return 0;
-    }
-    log_raise_format(log, LOG_FORMAT_LATEST);
-    error = log->scanned && !log->failed ? log_flush_journal(log) : 0;
-    return error == 0 || log_error_is_room(log, error)
-               ? 0
-               : log_error_end(log, error, "cannot write to the log", why);
-}
-
 /* Each named space moves from `unnamed` back to the log's list. `next` follows
  * the previous order, which saves a lookup wherever the order is the same. */
 int log_window_change(struct log *log,
@@ -596,5 +579,5 @@ int log_window_change(struct log *log,
     index_window_keep_sizes(log->index, false);
     log->spaces.latest = index_latest_any(log->index);
     free_spaces(log, &unnamed);
-    return rc != 0 ? rc : protect_values(log, why);
+    return rc;
 }

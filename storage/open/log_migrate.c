@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Brings a log of an older format to the current one. */
+/* Brings a log of format 1 to the current one. The records of all later formats
+ * are valid as they are, so log_flush_close() only changes their number. */
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -18,7 +19,7 @@
  *     (cluster/replication/replication_safe.c).
  *
  * One transaction on `meta` does both, so a crash or a full disk leaves either
- * format 1 or format 2. */
+ * the old format or the new one. */
 static int commit_migration(struct log *log)
 {
     MDB_txn *txn;
@@ -61,6 +62,7 @@ int log_migrate(struct log *log, struct why *why)
                            ? "the disk is full, free at least 1 MB"
                            : mdb_strerror(error));
     }
+    log->format.is_older = false;
     log_seek_vector(log, &log->visible.vector); /* with the new identity */
     return 0;
 }

@@ -431,8 +431,9 @@ static int open_owned(struct log *log,
     return rc != 0 ? rc : log_scan(log, options, why);
 }
 
-/* What a crash has left in the journal goes to LMDB. A full disk is no reason
- * not to start: the events stay readable, and the next change tries again. */
+/* What a crash has left in the journal goes to LMDB, and an older log gets the
+ * current format. A full disk is no reason not to start: the events stay
+ * readable, and the next append tries again. */
 static int close_journal(struct log *log, struct why *why)
 {
     int error = log_flush_close(log);

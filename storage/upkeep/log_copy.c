@@ -426,7 +426,6 @@ struct copier {
     uint64_t written_bytes;
     uint64_t count; /* as in the snapshot */
     uint64_t stand_in_sum;
-    bool any_blank;
     int rc; /* the first error, after which nothing is written */
     struct why *why;
 };
@@ -489,7 +488,6 @@ static void put_record(struct copier *c, uint64_t place, const struct record *r)
     uint8_t bytes[RECORD_BLANK_BYTES_MAX];
     enum event_blank blank = c->copy->filter(c->copy->filter_context, place, r);
 
-    c->any_blank |= blank != EVENT_NOT_BLANK || r->blank != EVENT_NOT_BLANK;
     c->stand_in_sum += place < c->snapshot.end ? snapshot_digest(r) : 0;
     c->copy->event_count += !r->gone;
     c->count += !r->gone || place >= c->snapshot.end;
@@ -635,10 +633,9 @@ static int update_meta(MDB_txn *txn, void *context)
     int error = 0;
 
     s->state->meta = c->build.meta;
-    log_raise_format(s->state, c->any_blank ? LOG_FORMAT_BLANK : 0);
     if (s->needs_state) {
         error = log_flush_state(s->state, txn);
-    } else if (s->has_journal || c->any_blank) {
+    } else if (s->format != LOG_FORMAT_OLDEST) { /* that needs log_migrate() */
         error = log_meta_save_format(
             s->state, txn, s->format == LOG_FORMAT_ENGINE, NULL);
     }

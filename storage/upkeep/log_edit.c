@@ -122,7 +122,6 @@ static int write_blank(struct log_edit *edit, const struct record_change *c)
     if (log->spaces.latest && c->action != LOG_EDIT_BLANK_VALUE) {
         index_latest_release(log->index, r->channel, c->place, r->sequence, 0);
     }
-    edit->format = LOG_FORMAT_BLANK;
     return put(edit, c->place, blank);
 }
 
@@ -154,9 +153,6 @@ static int write_record(struct log_edit *edit, const struct record_change *c)
         if (is_trimmed(edit->log, c)) {
             break;
         }
-        edit->format = (unsigned)larger(
-            edit->format,
-            log_format_for(r->sequence, r->time_ms, r->end, r->blank));
         return put(edit, c->place, r->whole);
     case LOG_EDIT_TRIM:
     case LOG_EDIT_SWEEP:
@@ -201,7 +197,6 @@ int log_edit_replace(struct log_edit *edit,
     check(stand_in->gone && record_len_decoded(stand_in) <= sizeof(bytes));
     log_loss_note(edit->log,
                   &(struct log_loss){LOG_LOSS_REPLACED, stand_in, place, 0});
-    edit->format = stand_in->blank ? LOG_FORMAT_BLANK : edit->format;
     event = record_event_new(stand_in);
     record_encode(event, bytes);
     event_unref(event);
@@ -399,11 +394,11 @@ static int commit(struct log_edit *edit)
 {
     struct log *log = edit->log;
     MDB_txn *txn = edit->txn;
-    int error = edit->format > 0 ? log_meta_allow(log, txn, edit->format) : 0;
+    int error = 0;
 
     log->residue.any = true;
-    if (error != 0 || !edit->loses) {
-        return log_txn_end(txn, error);
+    if (!edit->loses) {
+        return log_txn_end(txn, 0);
     }
     if (!leave_head(edit)) {
         error = log_lost_left(log, edit->cursor, edit->base_end);

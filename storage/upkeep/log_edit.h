@@ -70,7 +70,6 @@ struct log_edit {
     size_t count;      /* of calls to log_edit_record() */
 
     struct buffer changes; /* to make in memory after the commit */
-    unsigned format;       /* that the new records need; 0: any */
     bool loses;
     bool rewrites;
 };

@@ -363,7 +363,7 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
 {
     const char *dir = fixture_of_ten();
     struct log_options options = fixture_options(dir);
-    uint64_t format = LOG_FORMAT_SPLIT + 1;
+    uint64_t format = LOG_FORMAT_CURRENT + 1;
     struct stat before;
     struct stat after;
 
@@ -379,8 +379,9 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
     set_meta(dir, "format", &format, sizeof(format));
     fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
 
-    /* Each without the key that belongs to it. */
-    for (format = LOG_FORMAT_JOURNAL; format <= LOG_FORMAT_SPLIT; format++) {
+    /* Each without a usable key that belongs to it. */
+    set_meta(dir, "base_format", "", 0);
+    for (format = LOG_FORMAT_JOURNAL; format <= LOG_FORMAT_CURRENT; format++) {
         set_meta(dir, "format", &format, sizeof(format));
         fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
     }
@@ -388,6 +389,28 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
     format = LOG_FORMAT_VERSION;
     set_meta(dir, "format", &format, sizeof(format));
     log_close(fixture_open(dir));
+}
+
+TAP_CASE(a_log_has_the_current_format_once_a_node_has_opened_it)
+{
+    const char *dir = fixture_of_ten();
+    struct log_options reader = fixture_options(dir);
+
+    reader.read_only = true;
+    for (uint64_t format = LOG_FORMAT_VERSION; format <= LOG_FORMAT_CURRENT;
+         format += format == LOG_FORMAT_ENGINE ? 2 : 1) {
+        set_meta(dir, "format", &format, sizeof(format));
+        for (int opened = 0; opened <= 1; opened++) {
+            struct log *log;
+
+            tap_equal(log_open(&log, &reader, NULL), 0);
+            tap_equal(log->format.is_older,
+                      !opened && format < LOG_FORMAT_CURRENT);
+            tap_equal(fixture_stat(log).event_count, 10);
+            log_close(log);
+            log_close(fixture_open(dir));
+        }
+    }
 }
 
 TAP_CASE(log_without_a_whole_identity_is_refused)

@@ -614,60 +614,6 @@ TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
     log_close(log);
 }
 
-static int append_end(struct log *log)
-{
-    struct event *event =
-        fixture_event(fixture_stat(log).last_sequence + 1, LEN);
-    int rc;
-
-    event->end = true;
-    rc = log_append(log, &event, 1, NULL);
-    event_unref(event);
-    return rc;
-}
-
-/* The first mark needs a transaction, also after one that failed. */
-static void end_twice(struct log *log)
-{
-    append_five(log);
-    tap_equal(log->format.raised, 0);
-    fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true});
-    tap_equal(append_end(log), RC_NO_SPACE);
-    fault_io_disarm();
-    tap_equal(append_end(log), 0);
-    tap_check(!log_append_waits(log));
-    tap_equal(append_end(log), 0);
-}
-
-static bool count_ends(uint64_t place,
-                       const struct record *record,
-                       void *context)
-{
-    size_t *count = context;
-
-    (void)place;
-    *count += record->end;
-    return true;
-}
-
-TAP_CASE(the_first_end_mark_raises_the_format_before_the_journal_has_one)
-{
-    const char *dir = crashed(end_twice);
-
-    for (unsigned n = 0; n < 3; n++) {
-        struct log *log =
-            n == 0 ? copy_of(open_read_only(dir)) : fixture_open(dir);
-        size_t ends = 0;
-
-        tap_equal(log->format.raised_stored, LOG_FORMAT_END);
-        expect_events(log, 5 * BATCH + 2, 0);
-        tap_equal(log_read(log, 1, LOG_PAGE_BYTES_MAX, count_ends, &ends, NULL),
-                  0);
-        tap_equal(ends, 2);
-        log_close(log);
-    }
-}
-
 /* Stops with an empty journal, and then changes `meta` alone. */
 static _Noreturn void hide_events_later(const char *dir)
 {

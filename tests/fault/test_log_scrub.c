@@ -275,7 +275,6 @@ TAP_CASE(a_copy_has_no_trace_of_what_its_filter_takes)
     log_close(log);
     tap_check(!scrubbing_finds(copy, "1001:"));
     log = fixture_open(copy);
-    tap_equal(log->format.raised_stored, LOG_FORMAT_BLANK);
     tap_equal(fixture_read_all(log).count, 10);
     tap_equal(fixture_read_all(log).wrong, 1);
     fixture_close(log);

@@ -134,7 +134,7 @@ TAP_CASE(large_events_use_the_scattered_pages_of_an_old_log)
 
     open_log(&a);
     grow_sizes(&a);
-    tap_equal(a.log->format.raised_stored, LOG_FORMAT_SPLIT);
+    tap_check(log_split_handle(a.log->env) != 0);
     stat = close_log(&a);
     tap_check(stat.file_bytes < LOG_MAP_BYTES(a.bytes_max));
     tap_check(stat.window_bytes > a.bytes_max / 16 * 15);

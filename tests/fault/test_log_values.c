@@ -58,33 +58,6 @@ static uint64_t value_count(struct log *log)
     return index_latest_usage(log_index(log), bytes_text("/v/a"), NULL).count;
 }
 
-TAP_CASE(a_namespace_with_values_raises_the_format_without_an_event)
-{
-    const char *dir = fixture_dir();
-    struct log *log = fixture_open(dir);
-
-    keep_values(log);
-    log_close(log);
-    log = fixture_open(dir);
-    tap_equal(log->format.raised_stored, LOG_FORMAT_LATEST);
-    log_close(log);
-}
-
-TAP_CASE(the_first_version_raises_the_format_before_the_journal_has_one)
-{
-    struct log *log = fixture_open(fixture_dir());
-
-    put(log, "/v/a", "1");
-    put(log, "/v/a", "2");
-    tap_check(log_append_waits(log));
-    put(log, "/v/a", "\"ahead\"");
-    tap_check(!log_append_waits(log));
-    tap_equal(log->format.raised_stored, LOG_FORMAT_LATEST);
-    put(log, "/v/a", "\"ahead\"");
-    tap_check(log_append_waits(log));
-    log_close(log);
-}
-
 TAP_CASE(a_damaged_value_is_deleted_when_its_time_is_over)
 {
     for (int restarts = 0; restarts < 2; restarts++) {

@@ -21,8 +21,6 @@ static int check_records(struct log *log, MDB_cursor *cursor, void *context)
             continue;
         }
         *count += !r.gone;
-        check(r.blank == EVENT_NOT_BLANK ||
-              log->format.raised >= LOG_FORMAT_BLANK);
         if (w.place < log->base_end) {
             const struct log_origin *o = log_origin_find(log, r.origin);
 

@@ -121,7 +121,7 @@ static int print_summary(struct log *log)
         printf("%-12s %u; 'weir serve' migrates it to %d\n",
                "format",
                stat.opened_format,
-               LOG_FORMAT_VERSION);
+               LOG_FORMAT_CURRENT);
     }
     return 0;
 }

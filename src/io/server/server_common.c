@@ -66,7 +66,7 @@ static void on_migration(unsigned format, void *context)
 {
     (void)context;
     logger_line(
-        LOGGER_LOG_MIGRATING, "from=%u to=%d", format, LOG_FORMAT_VERSION);
+        LOGGER_LOG_MIGRATING, "from=%u to=%d", format, LOG_FORMAT_CURRENT);
 }
 
 static void on_detach(const char *reason,
@@ -93,7 +93,7 @@ static void tell_opened(struct log *log)
         logger_line(LOGGER_LOG_MIGRATED,
                     "from=%u to=%d events=%llu",
                     stat.opened_format,
-                    LOG_FORMAT_VERSION,
+                    LOG_FORMAT_CURRENT,
                     (unsigned long long)stat.event_count);
     }
     logger_line(LOGGER_LOG_OPENED,
