@@ -159,8 +159,6 @@ libnode_a_SOURCES = \
 	%D%/common/limiter.h \
 	%D%/common/metrics.c \
 	%D%/common/metrics.h \
-	%D%/common/metrics_aliases.c \
-	%D%/common/metrics_aliases.h \
 	%D%/config/api.c \
 	%D%/config/api.h \
 	%D%/config/apis.c \

@@ -60,10 +60,6 @@ static const struct options_entry entries[] = {
      "Also report this process's CPU time per operation and memory per "
      "connection.",
      false},
-    {"raw",
-     NULL,
-     "Print unscaled numbers with the unit in each name, as --json does.",
-     false},
     {"json", NULL, "Print one JSON object.", false},
 };
 

@@ -198,13 +198,7 @@ void bench_report_text(const struct bench_settings *settings,
                   "mode",
                   bench_settings_mode_name(settings->mode));
     for (size_t i = 0; i < f.count; i++) {
-        if (settings->raw) {
-            buffer_printf(out, "%-*s ", NAME_COLUMNS, f.items[i].name);
-            value_write(&f.items[i], out);
-            buffer_u8(out, '\n');
-        } else {
-            line_write(&f.items[i], out);
-        }
+        line_write(&f.items[i], out);
     }
 }
 

@@ -166,7 +166,6 @@ int bench_settings_read(const struct options *o, struct bench_settings *ret)
     ret->warmup = 1;
     ret->subscribed = options_has(o, "subscribed");
     ret->json = options_has(o, "json");
-    ret->raw = options_has(o, "raw");
     status = misplaced(o, ret->mode);
     if (status == 0) {
         status = take_transport(o, ret);

@@ -42,7 +42,6 @@ struct bench_settings {
     uint64_t server_pid; /* 0: not known */
     bool subscribed;     /* publishing: each channel has a subscriber */
     bool json;
-    bool raw; /* the text report has plain numbers */
 };
 
 /* What the options say, but for the endpoint; returns 0, or the exit status

@@ -13,7 +13,6 @@
 #include "src/cli/monitor/status_check.h"
 #include "src/cli/monitor/status_nodes.h"
 #include "src/cli/monitor/status_terminal.h"
-#include "src/io/cluster/status_table.h"
 #include "src/io/os/clock.h"
 
 #include <stdio.h>
@@ -21,7 +20,6 @@
 static const struct options_entry status_entries[] = {
     ENDPOINT_OPTIONS,
     {"json", NULL, "Print JSON.", false},
-    {"short", NULL, "Print only the members, with fewer columns.", false},
     {"cells",
      NULL,
      "List the cells on the control topic, and their problems.",
@@ -88,27 +86,6 @@ static void print_body(bool json, struct bytes body)
     say_json_line(body);
 }
 
-static int print_short(struct bytes json)
-{
-    CLEANUP(buffer_done) struct buffer table = {.cap = SIZE_MAX / 4};
-    struct bytes member;
-    struct json j;
-
-    if (!json_valid(json) || !json_value_open(&j,
-                                              json_value_find(json, "members"),
-                                              JSON_ARRAY_BEGIN)) {
-        say_line("weir", "the server's response is not a list of members");
-        return 1;
-    }
-    status_table_heading(false, &table);
-    while (json_value_item(&j, &member)) {
-        buffer_text(&table, "\n");
-        status_table_row(member, false, &table);
-    }
-    print_body(false, buffer_view(&table));
-    return 0;
-}
-
 /* Without the other nodes' reports, the asked node's own view is printed. */
 static int print_full(const struct options *o,
                       struct bytes own,
@@ -142,18 +119,12 @@ static int run_status(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
     bool json = options_has(o, "json");
-    bool brief = options_has(o, "short");
     bool checks = options_has(o, "check");
     uint64_t began_ms = clock_now().mono_ms;
     int status;
 
     if (options_has(o, "cells")) {
         return status_cells_run(o);
-    }
-    if (brief && (json || checks)) {
-        return options_complain(o->command,
-                                "give --%s or --short, not both",
-                                json ? "json" : "check");
     }
     if (checks) {
         return status_check_run(o);
@@ -162,16 +133,12 @@ static int run_status(const struct options *o)
         return options_complain(o->command,
                                 "--strict and --behind-max need --check");
     }
-    status = endpoint_ask(o,
-                          json || brief ? "/cluster" : "/cluster.txt",
-                          bytes_of(NULL, 0),
-                          &answer);
-    if (status != 0) {
-        return status;
-    }
-    return brief ? print_short(buffer_view(&answer))
-                 : print_full(
-                       o, buffer_view(&answer), clock_now().mono_ms - began_ms);
+    status = endpoint_ask(
+        o, json ? "/cluster" : "/cluster.txt", bytes_of(NULL, 0), &answer);
+    return status != 0 ? status
+                       : print_full(o,
+                                    buffer_view(&answer),
+                                    clock_now().mono_ms - began_ms);
 }
 
 static int run_cluster(const struct options *o)

@@ -84,10 +84,9 @@ int status_cells_run(const struct options *o)
     struct bytes report;
     int status;
 
-    if (options_has(o, "short") || options_has(o, "strict") ||
-        options_has(o, "behind-max")) {
-        return options_complain(
-            o->command, "--cells excludes --short, --strict and --behind-max");
+    if (options_has(o, "strict") || options_has(o, "behind-max")) {
+        return options_complain(o->command,
+                                "--cells excludes --strict and --behind-max");
     }
     status = endpoint_ask(o, "/cluster/cells", bytes_of(NULL, 0), &answer);
     if (status != 0) {

@@ -122,14 +122,14 @@ static void print_wide(struct bytes members)
     struct bytes member;
     struct json j;
 
-    status_table_heading(true, &row);
+    status_table_heading(&row);
     table_text(t, buffer_view(&row));
     for (size_t i = 0; added[i][0] != NULL; i++) {
         table_text(t, bytes_text(added[i][0]));
     }
     for (json_value_items(&j, members); json_value_item(&j, &member);) {
         buffer_clear(&row);
-        status_table_row(member, true, &row);
+        status_table_row(member, &row);
         table_text(t, buffer_view(&row));
         for (size_t i = 0; added[i][0] != NULL; i++) {
             table_value(t, status_table_value(member, added[i][1]));

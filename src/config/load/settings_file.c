@@ -327,6 +327,10 @@ static int open_section(struct load *l,
     load_engines_note(
         &l->engine_lines, l->settings, l->at.table, name, item->line);
     (void)snprintf(l->at.section, sizeof(l->at.section), "%.100s.", name);
+    if (l->at.table == &settings_table_node && !item->has_title &&
+        settings_retired_has_section(l->at.section)) {
+        return 0;
+    }
     return settings_find_section(l->at.table,
                                  bytes_text(name),
                                  item->has_title ? " with a name" : "",

@@ -16,6 +16,9 @@ static const struct settings_retired table[] = {
                "[https://app.example.org]"},
     {.name = "keys.on_expiry",
      .warning = "connections end when their key expires"},
+    {.name = "metrics.aliases",
+     .warning = "a counter has only the name that ends with _total",
+     .current = "false"},
     {.name = "search_working_directory",
      .warning = "a relative path starts at the directory of this file",
      .current = "false"},
@@ -35,6 +38,16 @@ const struct settings_retired *settings_retired_find(struct bytes name)
         }
     }
     return NULL;
+}
+
+bool settings_retired_has_section(const char *prefix)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+        any |= bytes_starts_with(bytes_text(table[i].name), bytes_text(prefix));
+    }
+    return any;
 }
 
 int settings_retired_check(const struct settings_retired *retired,

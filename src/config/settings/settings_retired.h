@@ -25,6 +25,9 @@ struct settings_retired {
 [[nodiscard]] const struct settings_retired *settings_retired_find(
     struct bytes name);
 
+/* Whether a retired setting begins with `prefix`, such as "metrics.". */
+[[nodiscard]] bool settings_retired_has_section(const char *prefix);
+
 /* RC_MALFORMED: the node must not ignore `value`. */
 [[nodiscard]] int settings_retired_check(const struct settings_retired *retired,
                                          struct bytes value,

@@ -338,10 +338,6 @@ static const struct settings_entry node_entries[] = {
              "Time within which the content of an expired event leaves the "
              "disk. 0 turns this off; erasure still removes content."),
 
-    BOOL("metrics.aliases", server.loop.shard.metric_aliases, "true",
-         "Whether /metrics also exports counters under their deprecated "
-         "names, such as weir_events for weir_events_total."),
-
     LIST("backends.deny", server.backends.http.reach.deny, "",
          SETTINGS_LIST_MAX,
          "Addresses or networks, such as 10.0.0.0/8, that handlers and sinks "

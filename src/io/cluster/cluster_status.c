@@ -160,7 +160,7 @@ static void begin(struct cluster_status *s, uint64_t self)
     json_edit_number(json, "started_ms", s->started.wall_ms);
     s->members.peer_count = 0;
     s->members.partitions.count = 0;
-    status_table_heading(true, &s->forms[SHARD_CLUSTER_TEXT]);
+    status_table_heading(&s->forms[SHARD_CLUSTER_TEXT]);
     buffer_text(&s->forms[SHARD_CLUSTER_TEXT], "\n");
     buffer_text(&s->forms[SHARD_CLUSTER_URLS], "{\"urls\":[");
     metrics_family(&s->forms[SHARD_CLUSTER_METRICS],
@@ -244,7 +244,7 @@ static void add(struct cluster_status *s, const struct line *l)
     json_edit_next(json);
     start = json->len;
     write_json(json, l);
-    status_table_row(bytes_from(buffer_view(json), start), true, text);
+    status_table_row(bytes_from(buffer_view(json), start), text);
     buffer_text(text, "\n");
     write_behind(s, l);
     write_link(s, l);

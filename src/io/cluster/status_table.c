@@ -54,15 +54,14 @@ static void write_cell(struct bytes member,
         out, "%*.*s", width, (int)value.len, (const char *)value.data);
 }
 
-void status_table_heading(bool with_clock, struct buffer *out)
+void status_table_heading(struct buffer *out)
 {
-    buffer_printf(out,
-                  "node              state          for  link       lag  "
-                  "    behind%s  address  urls",
-                  with_clock ? "         clock" : "");
+    buffer_text(out,
+                "node              state          for  link       lag  "
+                "    behind         clock  address  urls");
 }
 
-void status_table_row(struct bytes member, bool with_clock, struct buffer *out)
+void status_table_row(struct bytes member, struct buffer *out)
 {
     struct bytes url;
     struct json j;
@@ -77,10 +76,8 @@ void status_table_row(struct bytes member, bool with_clock, struct buffer *out)
     buffer_text(out, "  ");
     write_cell(member, "behind_ms", 10, out);
     buffer_text(out, "  ");
-    if (with_clock) {
-        write_cell(member, "clock_ms", 12, out);
-        buffer_text(out, "  ");
-    }
+    write_cell(member, "clock_ms", 12, out);
+    buffer_text(out, "  ");
     write_cell(member, "address", 0, out);
     json_value_items(&j, json_value_find(member, "urls"));
     for (size_t i = 0; json_value_item(&j, &url); i++) {

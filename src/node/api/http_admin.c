@@ -8,7 +8,6 @@
 #include "config.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/metrics.h"
-#include "src/node/common/metrics_aliases.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/http/http_answer.h"
@@ -50,10 +49,6 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
 
     buffer_clear(text);
     metrics_print(options->all_metrics, options->all_metrics_count, text);
-    if (options->metric_aliases) {
-        metrics_aliases_print(
-            options->all_metrics, options->all_metrics_count, text);
-    }
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);

@@ -282,11 +282,10 @@ struct shard_options {
     struct metrics *metrics;            /* this shard's own */
     struct metrics *const *all_metrics; /* for /metrics */
     size_t all_metrics_count;
-    bool clustered;      /* other nodes may have events that we still lack */
-    bool disconnects;    /* cluster.when_isolated is disconnect */
-    bool compression;    /* take permessage-deflate when it is offered */
-    bool development;    /* `weir dev`; see console.h and user_pool.h */
-    bool metric_aliases; /* /metrics includes metrics_aliases.h */
+    bool clustered;   /* other nodes may have events that we still lack */
+    bool disconnects; /* cluster.when_isolated is disconnect */
+    bool compression; /* take permessage-deflate when it is offered */
+    bool development; /* `weir dev`; see console.h and user_pool.h */
     const char *shared_host;      /* api_choice.h; NULL: none, "": every host */
     uint64_t history_wait_ms_max; /* 0: HISTORY_WAIT_MS_DEFAULT */
 };
