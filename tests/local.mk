@@ -64,8 +64,7 @@ libtap_a_SOURCES = \
 	%D%/lib/snapshot_text.c \
 	%D%/lib/snapshot_text.h \
 	%D%/lib/replay_told.h \
-	%D%/lib/tls_files.h \
-	%D%/lib/tls_peer.h
+	%D%/lib/tls_files.h
 libreplay_a_SOURCES = %D%/fuzz/replay.c
 
 UNIT_BASE = \
@@ -361,7 +360,6 @@ UNIT_IO = \
 	%D%/unit/test_stream \
 	%D%/unit/test_survey_runner \
 	%D%/unit/test_tls \
-	%D%/unit/test_tls_record \
 	%D%/unit/test_token_secret \
 	%D%/unit/test_ws_client
 tests_unit_test_log_thread_SOURCES = %D%/unit/test_log_thread.c \
@@ -448,7 +446,6 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_resume \
 	%D%/fuzz/fuzz_shared \
 	%D%/fuzz/fuzz_survey \
-	%D%/fuzz/fuzz_tls_record \
 	%D%/fuzz/fuzz_ws_deflate \
 	%D%/fuzz/fuzz_ws_stream
 
@@ -624,7 +621,7 @@ $(FUZZ_RUNS): %.run: %
 # here it only ends an input that hangs.
 FUZZ_PERCENT = 100
 FUZZ_INPUTS = $$(($(FUZZ_PERCENT) * $(if \
-	$(filter %_bridge %_shard %_survey %_tls_record,$*),10,$(if \
+	$(filter %_bridge %_shard %_survey,$*),10,$(if \
 	$(filter %_control %_document %_gossip %_handshake %_settings \
 	%_ws_stream,$*),80,1000))))
 fuzz-fixed: $(FUZZ_FIXED)

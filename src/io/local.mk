@@ -230,11 +230,5 @@ libio_a_SOURCES = \
 	%D%/tls/tls_context.h \
 	%D%/tls/tls_identity.c \
 	%D%/tls/tls_identity.h \
-	%D%/tls/tls_keys.c \
-	%D%/tls/tls_keys.h \
-	%D%/tls/tls_record.c \
-	%D%/tls/tls_record.h \
-	%D%/tls/tls_self_test.c \
-	%D%/tls/tls_self_test.h \
 	%D%/tls/tls_tickets.c \
 	%D%/tls/tls_tickets.h

@@ -3,6 +3,7 @@
  * sentence, costs nothing else, and never leads to a deletion. */
 #include "storage/log/log.h"
 
+#include "storage/log/log_state.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
@@ -380,7 +381,7 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
     fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
 
     /* Each without a usable key that belongs to it. */
-    set_meta(dir, "base_format", "", 0);
+    set_meta(dir, "base_format", &format, 1);
     for (format = LOG_FORMAT_JOURNAL; format <= LOG_FORMAT_CURRENT; format++) {
         set_meta(dir, "format", &format, sizeof(format));
         fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");

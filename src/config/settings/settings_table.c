@@ -68,12 +68,6 @@ static const struct settings_entry node_entries[] = {
          "requests a client certificate; see auth.certificate."),
     BOOL("tls.client_required", tls.context.client_required, "false",
          "Fail the TLS handshake of a client that has no valid certificate."),
-    CHOICE("tls.record_layer", tls.context.record_layer, "openssl",
-           "openssl weir",
-           "Which code frames the records of TLS 1.3 after the handshake. "
-           "weir saves memory on each connection, but OpenSSL's security "
-           "updates do not cover its code. If it fails its self-test, the node "
-           "warns and uses openssl."),
     DURATION("tls.hsts", api.auth.hsts_ms, "0", 0, 3650 * DAY,
              "The max-age of the Strict-Transport-Security header; 0 omits the "
              "header.", AGAIN),

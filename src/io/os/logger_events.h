@@ -643,11 +643,6 @@
       INFO,                                                                    \
       "tls.reloaded",                                                          \
       "The TLS certificate was reloaded; new connections use it.")             \
-    X(TLS_SELF_TEST,                                                           \
-      WARN,                                                                    \
-      "tls.self_test",                                                         \
-      "weir's record layer failed its self-test with the loaded OpenSSL. "     \
-      "Connections use OpenSSL's record layer and take more memory.")          \
     X(TOKENS_NOT_KEPT,                                                         \
       ERROR,                                                                   \
       "tokens.not_kept",                                                       \

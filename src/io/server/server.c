@@ -470,8 +470,9 @@ static int confine(struct server *server, const struct server_options *o)
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
     int rc = o->tls == NULL ? 0
-                            : server_control_tls_context(
-                                  o->tls, &server->tls_context, server->why);
+                            : tls_context_new_server(&o->tls->context,
+                                                     &server->tls_context,
+                                                     server->why);
 
     texts_add_all(&files, &o->named_files);
     if (o->aws_token_file != NULL) {

@@ -10,7 +10,6 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server_expiry.h"
-#include "src/io/tls/tls_self_test.h"
 #include "src/node/api/control_api.h"
 #include "src/node/common/fitness.h"
 #include "src/node/config/apis.h"
@@ -82,28 +81,6 @@ static void watch(struct server_control *c, const struct server_options *o)
     }
 }
 
-int server_control_tls_context(const struct server_tls *tls,
-                               struct tls_context **ret,
-                               struct why *why)
-{
-    struct tls_context_options o = tls->context;
-    struct why failure;
-    bool failed =
-        o.record_layer == TLS_LAYER_WEIR && tls_self_test(&o, &failure) != 0;
-    int rc;
-
-    if (failed) {
-        o.record_layer = TLS_LAYER_OPENSSL;
-    }
-    rc = tls_context_new_server(&o, ret, why);
-    if (rc == 0 && failed) {
-        logger_line(LOGGER_TLS_SELF_TEST,
-                    "reason=\"%s\" action=\"using tls.record_layer = openssl\"",
-                    failure.text);
-    }
-    return rc;
-}
-
 /* Every shard gets it for new connections. An unusable one changes nothing. */
 static void reload_certificate(struct server_common *common,
                                const struct server_shards *shards)
@@ -115,7 +92,7 @@ static void reload_certificate(struct server_common *common,
     if (tls == NULL) {
         return;
     }
-    if (server_control_tls_context(tls, &context, &why) != 0) {
+    if (tls_context_new_server(&tls->context, &context, &why) != 0) {
         logger_line(
             LOGGER_TLS_RELOAD,
             "reason=\"%s\" action=\"the previous certificate stays in use\"",

@@ -27,12 +27,6 @@ void server_control_follow(const struct server_control *c);
  * limits and queue bounds are taken over, and nothing else. */
 void server_control_reload(struct server_control *c);
 
-/* As tls_context_new_server(). If weir's record layer is chosen and fails its
- * self-test, this logs a warning and makes a context with OpenSSL's. */
-int server_control_tls_context(const struct server_tls *tls,
-                               struct tls_context **ret,
-                               struct why *why);
-
 /* Answer a call for the control plane (control_api.h): behind the rules that
  * follow from it, and once what it has changed is on disk. The cluster's thread
  * waits for the other copies and then responds. */

@@ -17,13 +17,12 @@
 #define NAMES_BYTES_MAX 8192
 
 struct tls {
-    SSL *ssl;                  /* NULL once `record` has taken over */
-    struct tls_record *record; /* NULL: it will not */
-    struct bytes in;           /* what OpenSSL may still read in this call */
-    struct buffer *out;        /* where it writes in this call; NULL: pending */
-    struct buffer pending;     /* no memory while empty */
-    struct buffer unsent;      /* the caller's */
-    struct buffer *certified;  /* NULL: nobody has asked */
+    SSL *ssl;
+    struct bytes in;          /* what OpenSSL may still read in this call */
+    struct buffer *out;       /* where it writes in this call; NULL: pending */
+    struct buffer pending;    /* no memory while empty */
+    struct buffer unsent;     /* the caller's */
+    struct buffer *certified; /* NULL: nobody has asked */
     const char *reason;
     int rc; /* RC_CLOSED or RC_MALFORMED once receiving ended so */
     bool closing;
@@ -121,31 +120,14 @@ static int fail(struct tls *t)
     return t->rc;
 }
 
-static void take_over(struct tls *t, struct bytes last)
-{
-    if (!t->pending.overflowed &&
-        tls_record_take_over(t->record, t->ssl, last)) {
-        (void)tls_certified(t); /* the certificate is freed too */
-        SSL_free(t->ssl);
-        t->ssl = NULL;
-    } else {
-        tls_record_free(t->record);
-        t->record = NULL;
-    }
-}
-
 /* Run the handshake as far as the bytes go. */
 static int handshake(struct tls *t)
 {
-    size_t before = t->pending.len;
     int result;
 
     ERR_clear_error();
     result = SSL_do_handshake(t->ssl);
     if (result == 1) {
-        if (t->record != NULL) {
-            take_over(t, bytes_from(buffer_view(&t->pending), before));
-        }
         return 0;
     }
     return SSL_get_error(t->ssl, result) == SSL_ERROR_WANT_READ ? RC_AGAIN
@@ -167,10 +149,6 @@ struct tls *tls_new(struct tls_context *context, const char *host)
     BIO_set_init(bio, 1);
     SSL_set_bio(t->ssl, bio, bio);
     buffer_init(&t->pending, TLS_PENDING_BYTES_MAX);
-    if (tls_context_takes_over(context)) {
-        t->record = alloc_zero(sizeof(*t->record));
-        tls_keys_follow(&t->record->keys, t->ssl);
-    }
     if (server) {
         SSL_set_accept_state(t->ssl);
     } else {
@@ -191,7 +169,6 @@ void tls_free(struct tls *t)
         free(t->certified);
     }
     SSL_free(t->ssl);
-    tls_record_free(t->record);
     buffer_done(&t->pending);
     buffer_done(&t->unsent);
     free(t);
@@ -235,19 +212,6 @@ static int read_records(struct tls *t, struct buffer *plain)
     return 0;
 }
 
-static int read_own_records(struct tls *t, struct buffer *plain)
-{
-    while (t->rc == 0 && t->in.len > 0 &&
-           plain->cap - plain->len >= TLS_RECORD_BYTES_MAX) {
-        t->rc = tls_record_read(t->record, &t->in, plain, &t->pending);
-    }
-    if (t->rc == RC_MALFORMED) {
-        t->reason = t->record->reason;
-        ERR_clear_error();
-    }
-    return t->rc;
-}
-
 int tls_receive(struct tls *t,
                 struct bytes cipher,
                 struct buffer *plain,
@@ -266,8 +230,7 @@ int tls_receive(struct tls *t,
         rc = handshake(t);
     }
     if (rc == 0) {
-        rc = t->ssl != NULL ? read_records(t, plain)
-                            : read_own_records(t, plain);
+        rc = read_records(t, plain);
     }
     *ret_consumed = cipher.len - t->in.len;
     t->in = bytes_of(NULL, 0);
@@ -276,11 +239,6 @@ int tls_receive(struct tls *t,
 
 static int write_record(struct tls *t, struct bytes plain, size_t *ret_taken)
 {
-    if (t->ssl == NULL) {
-        tls_record_write(t->record, plain, t->out);
-        *ret_taken = plain.len;
-        return 0;
-    }
     forget_errors();
     return SSL_write_ex(t->ssl, plain.data, plain.len, ret_taken) ? 0 : fail(t);
 }
@@ -344,12 +302,12 @@ struct buffer *tls_unsent(struct tls *t)
 
 bool tls_handshake_done(const struct tls *t)
 {
-    return t->ssl == NULL || SSL_is_init_finished(t->ssl) == 1;
+    return SSL_is_init_finished(t->ssl) == 1;
 }
 
 const char *tls_version(const struct tls *t)
 {
-    return t->ssl == NULL ? "TLSv1.3" : SSL_get_version(t->ssl);
+    return SSL_get_version(t->ssl);
 }
 
 void tls_close(struct tls *t)
@@ -358,9 +316,7 @@ void tls_close(struct tls *t)
         return;
     }
     t->closing = true;
-    if (t->ssl == NULL) {
-        tls_record_close(t->record, &t->pending);
-    } else if (SSL_is_init_finished(t->ssl)) {
+    if (SSL_is_init_finished(t->ssl)) {
         ERR_clear_error();
         (void)SSL_shutdown(t->ssl);
         ERR_clear_error();
@@ -404,8 +360,7 @@ static void print_names(const X509 *certificate, struct buffer *out)
 
 struct bytes tls_certified(struct tls *t)
 {
-    const X509 *certificate =
-        t->ssl == NULL ? NULL : SSL_get0_peer_certificate(t->ssl);
+    const X509 *certificate = SSL_get0_peer_certificate(t->ssl);
     struct tm start;
     struct tm end;
 

@@ -5,17 +5,18 @@
  * OpenSSL reads straight from the view that tls_receive() was given and writes
  * straight into the caller's buffer, so that an idle connection holds no
  * buffers. What the handshake wants to say while bytes are received waits
- * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX. With TLS_LAYER_WEIR,
- * a server frees OpenSSL's connection after a TLS 1.3 handshake and goes on
- * with tls_record.h.
+ * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX.
  *
  * A context may be shared by threads; a `struct tls` belongs to one. */
 #ifndef IO_TLS_TLS_H
 #define IO_TLS_TLS_H
 
 #include "base/buffer.h"
+#include "base/rc.h"
 #include "src/io/tls/tls_context.h"
-#include "src/io/tls/tls_record.h"
+
+#define TLS_RECORD_BYTES_MAX 16384  /* plaintext in one record */
+#define TLS_RECORD_OVERHEAD_MAX 256 /* what encryption adds to a record */
 
 /* What may wait for tls_pull(): a flight with a long certificate chain. */
 #define TLS_PENDING_BYTES_MAX 131072

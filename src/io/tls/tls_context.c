@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/rc.h"
 #include "src/io/tls/pem_file.h"
-#include "src/io/tls/tls_keys.h"
 #include "src/io/tls/tls_tickets.h"
 
 #include <errno.h>
@@ -21,7 +20,6 @@ struct tls_context {
     SSL_CTX *ssl;
     atomic_uint refs;
     bool server;
-    bool takes_over; /* the records, from OpenSSL */
 };
 
 /* HTTP/1.1 is all that is spoken here; in the wire form of ALPN. */
@@ -232,10 +230,6 @@ int tls_context_new_server(const struct tls_context_options *options,
         tls_context_unref(c);
         return rc;
     }
-    c->takes_over = options->record_layer == TLS_LAYER_WEIR;
-    if (c->takes_over) {
-        tls_keys_prepare(c->ssl);
-    }
     SSL_CTX_set_alpn_select_cb(c->ssl, select_protocol, NULL);
     *ret = c;
     return 0;
@@ -294,9 +288,4 @@ struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context)
 bool tls_context_is_server(const struct tls_context *context)
 {
     return context->server;
-}
-
-bool tls_context_takes_over(const struct tls_context *context)
-{
-    return context->takes_over;
 }

@@ -17,12 +17,6 @@ enum tls_version {
     TLS_VERSION_1_3,
 };
 
-/* Which code frames a server's records after a TLS 1.3 handshake. */
-enum tls_layer {
-    TLS_LAYER_OPENSSL,
-    TLS_LAYER_WEIR, /* tls_record.h; run tls_self_test() first */
-};
-
 #define TLS_CIPHERS_12 "ECDHE+AESGCM:ECDHE+CHACHA20"
 
 /* What is NULL or 0 is as it is usual. */
@@ -35,7 +29,6 @@ struct tls_context_options {
     uint64_t ticket_ms;         /* tls_tickets.h; 0: there are none */
     const char *client_ca_file; /* NULL: clients are not asked who they are */
     bool client_required;
-    enum tls_layer record_layer;
 };
 
 /* For servers: a PEM file with the certificate and those between it and its
@@ -64,7 +57,6 @@ void tls_context_certificate(const struct tls_context *context,
 /* For src/io/tls/tls only: OpenSSL's SSL_CTX, owned by the context. */
 struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context);
 bool tls_context_is_server(const struct tls_context *context);
-bool tls_context_takes_over(const struct tls_context *context);
 
 /* For OpenSSL to call when a key has a passphrase: that must fail, and not ask
  * on the terminal. */

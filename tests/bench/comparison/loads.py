@@ -14,7 +14,6 @@ class Load:
     costs: tuple[str, ...]   # the generator's figures that are compared
     result: str              # weir's own figures, with a line for each row
     clustered: bool = False  # a default run also measures three nodes
-    settings: tuple[str, ...] = ()  # for weir alone, as --set takes them
     duration: int = 1        # multiplies --seconds
     write_delay: str = ""    # of weir's namespace
 
@@ -25,8 +24,6 @@ class Load:
 
     @property
     def peers(self) -> tuple[str, ...]:
-        if self.settings:
-            return ()
         return DEPLOYED_PEERS if self.deployed else PLAIN_PEERS
 
     def cost_title(self, cost: str) -> str:
@@ -76,10 +73,6 @@ LOADS = {
     "browser-idle": Load("2,000 idle browsers", "idle",
                          {"subscribers": 2000, **BROWSER},
                          ("bytes", "cpu_us"), ""),
-    "browser-idle-weir": Load("2,000 idle browsers, `tls.record_layer = weir`",
-                              "idle", {"subscribers": 2000, **BROWSER},
-                              ("bytes",), "",
-                              settings=("tls.record_layer=weir",)),
     "http": Load("50 HTTP publishers", "publish",
                  {"publishers": 50, "channels": 100},
                  ("cpu_us",), PUBLISHES, True),

@@ -31,7 +31,6 @@ class Site:
     ports: list[list[int]]  # PORTS_PER_NODE for each node
     certificate: Path | None  # with its key; None: no TLS
     patience_s: float
-    settings: tuple[str, ...] = ()  # for weir
     tokens: bool = False  # weir's subscribers have JWTs
     write_delay: str = ""  # of weir's namespace
 
@@ -238,7 +237,6 @@ class Weir(Server):
                        "--tls-listen", f"127.0.0.1:{ports[1]}",
                        "--set", "limits.connection_publishes_per_second=0",
                        "--set", "limits.websockets_per_second=0", *config,
-                       *(f"--set={each}" for each in self.site.settings),
                        *(self.cluster_options(node) if self.count > 1 else []))
         for node in range(self.count):
             self.wait("a ready node", self.is_ready, node)
