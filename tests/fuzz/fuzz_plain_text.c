@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes are either refused with advice or decoded to text without a NUL,
- * CRLF or a leading byte order mark. UTF-16 always yields valid UTF-8. */
+ * CRLF or a leading byte order mark. */
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
-#include "base/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -25,6 +24,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(text.len == 0 || memchr(text.data, '\0', text.len) == NULL);
     check(!bytes_contain_text(text, "\r\n"));
     check(!bytes_starts_with(text, bytes_text("\xef\xbb\xbf")));
-    check(plain_text_encoding(saved) == NULL || text_utf8_valid(text));
     return 0;
 }

@@ -47,28 +47,14 @@ TAP_CASE(a_byte_order_mark_is_dropped_at_the_start_of_any_line)
     expect(SAVED(MARK MARK "a\r\n" MARK "b"), "a\nb");
 }
 
-TAP_CASE(utf16_is_read_in_both_byte_orders_with_or_without_a_mark)
-{
-    const char *text = "x\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80\n";
-    struct bytes little =
-        SAVED("\xff\xfex\0\xe9\0\xac\x20\x3d\xd8\0\xde\r\0\n\0");
-    struct bytes big = SAVED("\xfe\xff\0x\0\xe9\x20\xac\xd8\x3d\xde\0\0\r\0\n");
-
-    expect(little, text);
-    expect(bytes_from(little, 2), text);
-    expect(big, text);
-    expect(bytes_from(big, 2), text);
-}
-
 TAP_CASE(what_cannot_be_read_is_refused_with_its_encoding)
 {
     expect_refusal(SAVED("\xff\xfe\0\0x\0\0\0"), "UTF-32");
     expect_refusal(SAVED("\0\0\xfe\xff\0\0\0x"), "UTF-32");
     expect_refusal(SAVED("x\0\0\0"), "UTF-32");
-    expect_refusal(SAVED("x\0\n\0y"), "line 2: the text starts as UTF-16");
-    expect_refusal(SAVED("x\0\x3d\xd8y\0"), "not valid UTF-16");
-    expect_refusal(SAVED("x\0\x3d\xd8"), "not valid UTF-16");
-    expect_refusal(SAVED("x\0\x01\xde\x01\xde"), "not valid UTF-16");
+    expect_refusal(SAVED("\xff\xfex\0\r\0\n\0"), "UTF-16");
+    expect_refusal(SAVED("\xfe\xff\0x\0\n"), "UTF-16");
+    expect_refusal(SAVED("x\0\n\0"), "UTF-16");
     expect_refusal(SAVED("xy\nz\0\n\0"), "line 2: a NUL byte");
     expect_refusal(SAVED("\0\0\0\0"), "line 1: a NUL byte");
 }

@@ -63,7 +63,7 @@ void pub_source_end(struct pub_source *s)
     s->input = NULL;
 }
 
-static void fail(struct pub_source *s, int rc, const struct bytes *line)
+static void fail(struct pub_source *s, int rc)
 {
     if (rc == RC_TOO_LARGE) {
         say_line("weir",
@@ -71,12 +71,10 @@ static void fail(struct pub_source *s, int rc, const struct bytes *line)
                  (unsigned long long)s->line,
                  PUB_SOURCE_LINE_BYTES_MAX);
     } else if (rc == RC_UNSUPPORTED) {
-        say_line(
-            "weir",
-            "line %llu is %s, but events must be UTF-8; convert the input, "
-            "for example with iconv",
-            (unsigned long long)s->line,
-            plain_text_encoding(*line));
+        say_line("weir",
+                 "line %llu has a NUL byte, as UTF-16 does, but events must be "
+                 "UTF-8; convert the input, for example with iconv",
+                 (unsigned long long)s->line);
     } else {
         say_line("weir", "cannot read standard input: %s", strerror(errno));
     }
@@ -98,7 +96,7 @@ static bool next_line(struct pub_source *s, struct bytes *ret)
     do {
         rc = line_input_next(s->input, ret);
         s->line += rc == 0 || rc == RC_TOO_LARGE;
-        if (rc == 0 && plain_text_encoding(*ret) != NULL) {
+        if (rc == 0 && plain_text_has_nul(*ret)) {
             rc = RC_UNSUPPORTED;
         } else if (rc == 0) {
             *ret = plain_text_trim(*ret);
@@ -108,7 +106,7 @@ static bool next_line(struct pub_source *s, struct bytes *ret)
         return rc == 0;
     }
     if (rc != RC_CLOSED) {
-        fail(s, rc, ret);
+        fail(s, rc);
     }
     input_ended(s, rc == RC_CLOSED);
     return false;

@@ -19,8 +19,6 @@
 #include "src/io/os/file.h"
 #include "src/node/erasure/erasure_text.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -263,8 +261,6 @@ static void job_wait(struct erase_job *e, uint64_t timeout_s)
 #define CONNECTIONS 32   /* the node saves concurrent erasures together */
 #define FILE_BYTES_MAX ((size_t)256 << 20)
 #define LINE_BYTES_MAX ((size_t)32 << 10)
-#define OTHER_LINES_MAX 10
-#define OTHER_BYTES_MAX ((size_t)1 << 20)
 #define FIRST_IDENTIFIER 1 /* among the operands */
 
 static const struct options_entry entries[] = {
@@ -472,78 +468,23 @@ static size_t split_lines(struct erase_job *e)
     return total;
 }
 
-/* Whether other text clearly outweighs the lines that look like erasures. A
- * list with some damaged lines is still a list. */
-static bool is_foreign(struct bytes text)
-{
-    size_t lines_left = OTHER_LINES_MAX;
-    size_t bytes_left = OTHER_BYTES_MAX;
-    struct bytes line;
-
-    while (bytes_split(&text, '\n', &line)) {
-        if (line.len <= LINE_BYTES_MAX &&
-            bytes_contain_text(line, "\"identifiers\"") &&
-            bytes_contain_text(line, "\"cursor\"")) {
-            lines_left++;
-            bytes_left += line.len;
-        } else if (line.len >= bytes_left ||
-                   (plain_text_trim(line).len > 0 && lines_left-- == 0)) {
-            return true;
-        } else {
-            bytes_left -= line.len + 1;
-        }
-    }
-    return false;
-}
-
-static int decode_list(struct bytes saved, struct buffer *ret, struct why *why)
+/* A list with some damaged lines is still a list. */
+static int read_list(const char *path, struct buffer *ret, struct why *why)
 {
     int rc;
 
-    buffer_done(ret);
-    buffer_init(ret, 2 * FILE_BYTES_MAX); /* UTF-16 can grow by half */
-    rc = plain_text_decode(saved, ret, why);
-    return rc == 0 && is_foreign(buffer_view(ret))
-               ? why_set(why,
-                         RC_MALFORMED,
-                         "this is not a list of erasures; expected the output "
-                         "of --list")
-               : rc;
-}
-
-/* The input may never end, so it is checked whenever it has doubled. */
-static int read_list(const char *path, struct buffer *ret, struct why *why)
-{
-    bool piped = strcmp(path, "-") == 0;
-    const char *name = piped ? "standard input" : path;
-    CLEANUP(file_close)
-    int fd = piped ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
-    CLEANUP(buffer_done) struct buffer saved = {.cap = FILE_BYTES_MAX};
-    uint8_t some[16384];
-    size_t checked = 1;
-    ssize_t n = 1;
-    int rc = 0;
-
-    if (fd < 0) {
-        return file_failed(why, "open", name);
+    buffer_init(ret, FILE_BYTES_MAX);
+    rc = strcmp(path, "-") == 0
+             ? file_read_text_fd(STDIN_FILENO, "standard input", ret, why)
+             : file_read_text(path, ret, why);
+    if (rc == 0 && plain_text_trim(buffer_view(ret)).len > 0 &&
+        !bytes_contain_text(buffer_view(ret), "\"identifiers\"")) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "this is not a list of erasures; expected the output of "
+                     "--list");
     }
-    while (rc == 0 && n != 0) {
-        if ((n = read(fd, some, sizeof(some))) < 0 && errno != EINTR) {
-            return file_failed(why, "read", name);
-        }
-        buffer_append(&saved, bytes_of(some, n > 0 ? (size_t)n : 0));
-        if (saved.overflowed) {
-            rc = why_set(
-                why, RC_TOO_LARGE, "it is larger than %zu bytes", saved.cap);
-        } else if (n == 0 ||
-                   (saved.len > 2 * checked && saved.len < saved.cap / 4)) {
-            /* A read can end inside a unit of UTF-16. */
-            checked = saved.len - (n == 0 ? 0 : saved.len % 2);
-            rc = decode_list(bytes_of(saved.data, checked), ret, why);
-        }
-    }
-    return rc == 0 ? 0
-                   : why_wrap(why, rc, "nothing was applied from '%s'", name);
+    return rc == 0 ? 0 : why_wrap(why, rc, "nothing was applied");
 }
 
 /* A bad line does not keep the others from being applied. */

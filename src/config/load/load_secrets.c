@@ -172,8 +172,7 @@ static void add_text(struct load_secrets *c,
     add(c, purposes, whole, bytes_text(text != NULL ? text : ""));
 }
 
-/* The secrets of the files follow those that are given directly. A file with a
- * byte order mark adds its secret a second time, with the mark. */
+/* The secrets of the files follow those that are given directly. */
 static void add_list(struct load_secrets *c,
                      unsigned purposes,
                      const char *prefix,
@@ -182,12 +181,6 @@ static void add_list(struct load_secrets *c,
 {
     size_t count = secrets->count;
 
-    while (count > files->count &&
-           plain_text_trim(bytes_text(secrets->items[count - 1])).len !=
-               strlen(secrets->items[count - 1]) &&
-           files->count > 0) {
-        count--;
-    }
     for (size_t i = 0; i < count; i++) {
         bool direct = i + files->count < count;
 

@@ -202,7 +202,6 @@ static void doubt_provider(const struct settings *s,
     }
 }
 
-/* doubt_backend() reports those with invisible characters. */
 static void doubt_secret_forms(const char *section,
                                const char *title,
                                const struct backend_options *o,
@@ -215,8 +214,7 @@ static void doubt_secret_forms(const char *section,
                 ? signature_secret_warning(secret, o->single_signature)
                 : NULL;
 
-        if (warning != NULL && (o->secret_files.count == 0 ||
-                                plain_text_trim(secret).len == secret.len)) {
+        if (warning != NULL) {
             warn(tell,
                  o->secret_files.count > 0 ? "secret_files" : "secrets",
                  "secret %zu of %s \"%.200s\" %s",
@@ -239,21 +237,6 @@ static void doubt_backend(const char *section,
         warn(tell, section, "%.200s, so it is not sent", why.text);
     }
     doubt_secret_forms(section, title, o, tell);
-    for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
-        struct bytes secret = bytes_text(o->secrets.items[i]);
-
-        if (plain_text_trim(secret).len != secret.len ||
-            bytes_contain_text(secret, "\r")) {
-            warn(tell,
-                 "secret_files",
-                 "a secret file of %s \"%.200s\" has a byte order "
-                 "mark or other invisible characters, so requests "
-                 "are signed both with and without them; remove them",
-                 section,
-                 title);
-            return;
-        }
-    }
 }
 
 static void doubt_backends(const struct settings *s, doubt_teller *tell)

@@ -40,36 +40,15 @@
 #define RESUME_BYTES_PER_CONNECTION ((size_t)8 << 10)
 #define RESUME_BYTES_MIN ((size_t)32 << 20)
 
-/* Earlier releases signed with a file's bytes as saved, byte order mark
- * included. A receiver may verify with those, so they go to `as_saved`. */
-static int read_secret(const char *path,
-                       struct texts *secrets,
-                       struct texts *as_saved,
-                       struct why *why)
+static int read_secret(const char *path, struct texts *secrets, struct why *why)
 {
-    CLEANUP(buffer_wipe) struct buffer file = {.cap = SECRET_FILE_BYTES_MAX};
-    CLEANUP(buffer_wipe) struct buffer text = {.cap = 2 * file.cap};
-    int rc = file_read(path, &file, why);
-    struct bytes saved = bytes_chomp(buffer_view(&file));
-    struct bytes secret;
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = SECRET_FILE_BYTES_MAX};
+    int rc = file_read_text(path, &text, why);
 
-    if (rc != 0) {
-        return rc;
+    if (rc == 0) {
+        texts_add(secrets, plain_text_trim(buffer_view(&text)));
     }
-    rc = plain_text_decode(buffer_view(&file), &text, why);
-    if (rc != 0) {
-        return why_wrap(why, rc, "'%s'", path);
-    }
-    secret = plain_text_trim(buffer_view(&text));
-    if (bytes_equal(saved, secret) || !signature_secret_valid(saved)) {
-        texts_add(secrets, secret);
-    } else if (signature_secret_valid(secret)) {
-        texts_add(secrets, secret);
-        texts_add(as_saved, saved);
-    } else {
-        texts_add(secrets, saved);
-    }
-    return 0;
+    return rc;
 }
 
 /* Read the file of the setting `name`_file, if it is set, into `*ret`. */
@@ -132,20 +111,11 @@ static int read_auth(struct backend_auth *a, struct why *why)
 /* Read the files that a backend names, and check it with their content. */
 static int load_backend(struct backend_options *o, struct why *why)
 {
-    CLEANUP(texts_done) struct texts as_saved = {0};
     int rc = read_auth(&o->auth, why);
 
     for (size_t i = 0; rc == 0 && i < o->secret_files.count; i++) {
-        rc = read_secret(o->secret_files.items[i], &o->secrets, &as_saved, why);
+        rc = read_secret(o->secret_files.items[i], &o->secrets, why);
     }
-    if (rc == 0 && as_saved.count > 0 &&
-        o->secrets.count + as_saved.count > SIGNATURE_SECRETS_MAX) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "secret_files: remove the byte order marks and other "
-                       "invisible characters from the files");
-    }
-    texts_add_all(&o->secrets, &as_saved);
     return rc != 0 || o->secret_files.count == 0 ? rc : backend_check(o, why);
 }
 

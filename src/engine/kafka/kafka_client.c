@@ -182,10 +182,8 @@ static const char *read_text(const char *path,
 
     /* A program may have written the token with its terminating NUL. */
     saved.len = (size_t)len;
-    if (plain_text_encoding(buffer_view(&saved)) == NULL) {
-        while (saved.len > 0 && room[saved.len - 1] <= ' ') {
-            saved.len--;
-        }
+    while (saved.len > 0 && room[saved.len - 1] <= ' ') {
+        saved.len--;
     }
     rc = (size_t)len == saved.cap
              ? RC_TOO_LARGE

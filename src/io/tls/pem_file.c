@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/input/plain_text.h"
 #include "src/io/os/file.h"
 
 #include <openssl/err.h>
@@ -180,16 +179,8 @@ size_t pem_file_certificates(const char *path,
 
 int pem_file_check_encoding(const char *path, struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer file = {.cap = PEM_BYTES_MAX};
-    const char *encoding;
+    CLEANUP(pem_close) struct pem_file f = {0};
 
     /* Whoever opens it reports a file that cannot be read. */
-    (void)file_read(path, &file, NULL);
-    encoding = plain_text_encoding(buffer_view(&file));
-    return encoding == NULL ? 0
-                            : why_set(why,
-                                      RC_UNSUPPORTED,
-                                      "'%s' is %s; save it as UTF-8",
-                                      path,
-                                      encoding);
+    return pem_open(&f, path, why) == RC_UNSUPPORTED ? RC_UNSUPPORTED : 0;
 }

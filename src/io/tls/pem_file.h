@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* PEM files for an OpenSSL context. They go through file_read_text() like every
- * other file that people provide, since OpenSSL's own loaders reject UTF-16
- * without saying so and can skip a certificate behind a byte order mark.
+ * other file that people provide, since OpenSSL's own loaders name no cause for
+ * UTF-16, and skip a certificate behind a blank line and a byte order mark.
  *
  * RC_MALFORMED comes without a message and leaves the reason in OpenSSL's error
  * queue. Every other failure is one of file_read_text(). */
@@ -48,7 +48,7 @@ size_t pem_file_certificates(const char *path,
 void pem_file_describe(struct x509_st *x, struct pem_file_certificate *ret);
 
 /* For a file that libcurl opens itself. RC_UNSUPPORTED, with a message: it is
- * UTF-16 or UTF-32. */
+ * not text in UTF-8. */
 int pem_file_check_encoding(const char *path, struct why *why);
 
 #endif

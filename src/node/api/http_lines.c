@@ -144,7 +144,7 @@ static enum problem offer(struct client *c,
         return PROBLEM_NONE;
     }
     result.auth.grant = NULL;
-    problem = plain_text_encoding(text) != NULL
+    problem = plain_text_has_nul(text)
                   ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
                   : http_publish_line(c, line, mark, id, &name, &result);
     if (must_wait(problem)) {
