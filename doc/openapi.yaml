@@ -2046,9 +2046,6 @@ components:
           properties:
             stack: {type: string}
             project: {type: string, description: A name to prefer to `stack`.}
-            formerProject:
-              type: string
-              description: A name that the project's stack may already have.
             origin:
               type: string
               description: A hash of the project's directory.

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -31,7 +30,6 @@ struct naming_config {
     char path[FILE_PATH_BYTES_MAX]; /* of the first samconfig file, or "" */
     char *stack_name;
     bool has_overrides;
-    bool bad_toml;
 };
 
 static void config_done(struct naming_config *config)
@@ -117,7 +115,6 @@ static int read_configs(const char *dir,
         rc = file_join(dir, files[i], path, why);
         if (rc == 0 && file_exists(path)) {
             rc = read_config(path, i == 0, ret, why);
-            ret->bad_toml = i == 0 && rc != 0;
         }
     }
     return rc;
@@ -141,102 +138,6 @@ static char *name_after(const char *dir)
     return name;
 }
 
-/* Append a TOML key or table name without its blanks and quotes. */
-static void add_key(struct bytes key, struct buffer *out)
-{
-    for (size_t i = 0; i < key.len; i++) {
-        if (strchr(" \t\"'[", key.data[i]) == NULL) {
-            buffer_u8(out, key.data[i]);
-        }
-    }
-}
-
-/* The string at a dotted path, for free(). NULL if it is absent, and "" if it
- * is not a plain string. This reads only TOML's tables and one-line pairs. */
-static char *search_lines(struct bytes text, const char *path)
-{
-    struct bytes table = {0};
-
-    while (text.len > 0) {
-        struct bytes line = {0};
-        struct bytes key = {0};
-        const uint8_t *end;
-        TEMPLATE_SCRATCH(whole);
-
-        (void)bytes_split(&text, '\n', &line);
-        line = plain_text_trim(line);
-        if (bytes_starts_with(line, bytes_text("["))) {
-            (void)bytes_split(&line, ']', &table);
-            continue;
-        }
-        (void)bytes_split(&line, '=', &key);
-        add_key(table, &whole);
-        buffer_text(&whole, whole.len > 0 ? "." : "");
-        add_key(key, &whole);
-        if (!bytes_equal_text(buffer_view(&whole), path)) {
-            continue;
-        }
-        line = plain_text_trim(line);
-        end = line.len > 1 && strchr("\"'", line.data[0]) != NULL
-                  ? memchr(line.data + 1, line.data[0], line.len - 1)
-                  : NULL;
-        return end != NULL ? texts_string(bytes_of(
-                                 line.data + 1, (size_t)(end - line.data - 1)))
-                           : alloc_text("");
-    }
-    return NULL;
-}
-
-/* Rename the merge keys, so that they merge nothing. */
-static void disable_merges(struct buffer *yaml)
-{
-    for (size_t i = 1; i < yaml->len; i++) {
-        if (yaml->data[i - 1] == '<' && yaml->data[i] == '<') {
-            yaml->data[i] = '_';
-        }
-    }
-}
-
-/* The name that releases 0.9.0 to 0.12.0 gave to the stack, for free(). They
- * searched TOML by lines and had no merge keys. NULL: they refused the files.
- */
-static char *former_name(const char *dir)
-{
-    char path[FILE_PATH_BYTES_MAX];
-    AUTO_FREE char *name = NULL;
-    struct why why;
-
-    for (size_t i = 0; name == NULL && i < 3; i++) {
-        TEMPLATE_SCRATCH(text);
-        TEMPLATE_SCRATCH(json);
-
-        if (file_join(dir, files[i], path, &why) != 0 || !file_exists(path)) {
-            continue;
-        }
-        if (file_read_text(path, &text, &why) != 0) {
-            return NULL;
-        }
-        if (i > 0) {
-            disable_merges(&text);
-            if (yaml_json(buffer_view(&text), &json, NULL, &why) != 0) {
-                return NULL;
-            }
-        }
-        for (size_t k = 0; name == NULL && k < 2; k++) {
-            AUTO_FREE char *key = template_join(tables[k], "stack_name", "");
-
-            name =
-                i == 0
-                    ? search_lines(buffer_view(&text), key)
-                    : json_value_word(json_value_at(buffer_view(&json), key));
-        }
-    }
-    if (name == NULL) {
-        return name_after(dir);
-    }
-    return stack_name_valid(name) ? alloc_text(name) : NULL;
-}
-
 int naming_add_project(const char *path,
                        bool is_named,
                        bool has_parameters,
@@ -246,7 +147,6 @@ int naming_add_project(const char *path,
     CLEANUP(config_done) struct naming_config config = {0};
     AUTO_FREE char *copy = alloc_text(path);
     AUTO_FREE char *dir = realpath(dirname(copy), NULL);
-    AUTO_FREE char *former = NULL;
     int rc;
 
     if (dir == NULL) {
@@ -267,13 +167,6 @@ int naming_add_project(const char *path,
     if (is_named && rc != 0 && config.path[0] == '\0') {
         say_line("warning", "%s", why->text);
     }
-    former = is_named ? NULL : former_name(dir);
-    if (config.bad_toml && former != NULL) {
-        say_line(
-            "warning", "%s; assuming the stack name %s", why->text, former);
-        json_edit_text(out, "project", former);
-        return 0;
-    }
     if (is_named || rc != 0) {
         return is_named ? 0 : rc;
     }
@@ -287,8 +180,5 @@ int naming_add_project(const char *path,
         config.stack_name = name_after(dir);
     }
     json_edit_text(out, "project", config.stack_name);
-    if (former != NULL && strcmp(former, config.stack_name) != 0) {
-        json_edit_text(out, "formerProject", former);
-    }
     return 0;
 }

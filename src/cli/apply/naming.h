@@ -12,7 +12,7 @@
 #include "base/why.h"
 
 /* Add "origin" to an open request. Unless the user has named the stack, add
- * "project", and "formerProject" if an earlier release chose another name.
+ * "project".
  * Warns on standard error of what it does not use in a samconfig file.
  * Any error, with a sentence. */
 int naming_add_project(const char *path,

@@ -35,20 +35,6 @@ static bool resembles(const struct resource *stack, struct bytes template)
     return shares && !has_api;
 }
 
-bool project_keeps_name(const struct catalog *c,
-                        const char *former,
-                        const char *project,
-                        struct bytes origin,
-                        struct bytes template)
-{
-    const struct resource *old = catalog_find(c, RESOURCE_STACK, "", former);
-    const struct resource *named = catalog_find(c, RESOURCE_STACK, "", project);
-
-    return old != NULL && !comes_from(named, origin) &&
-           (comes_from(old, origin) ||
-            (named == NULL && resembles(old, template)));
-}
-
 const char *project_stack(const struct catalog *c,
                           const char *by_file,
                           const char *project,

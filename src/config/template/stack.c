@@ -86,13 +86,6 @@ static bool check_origin(struct stack *s)
     struct bytes stored = json_value_find(s->stored->spec, "origin");
     struct bytes exports = json_value_find(s->stored->spec, "exports");
 
-    if (s->has_former_name) {
-        template_warn(&s->root->template,
-                      s->root->template.text,
-                      "the existing stack %s stays in use, although samconfig "
-                      "has another stack_name; choose one with --stack",
-                      s->name);
-    }
     if (!s->is_guessed || bytes_equal(stored, s->origin)) {
         return true;
     }
@@ -250,7 +243,6 @@ enum {
     ENDPOINTS,
     SOURCES,
     IMPORTS,
-    FORMER,
     COUNT
 };
 
@@ -258,8 +250,7 @@ static const char *const names[] = {
     "stack",     "template",    "file",        "firstLine", "parameters",
     "resources", "ignore",      "assets",      "functions", "plan",
     "delete",    "revertDrift", "nested",      "earlier",   "project",
-    "origin",    "endpoints",   "dataSources", "imports",   "formerProject",
-    NULL};
+    "origin",    "endpoints",   "dataSources", "imports",   NULL};
 
 /* A misspelled "plan" must not apply the template. */
 static bool check_request(struct change *c,
@@ -356,7 +347,6 @@ static bool read_stacks(struct stack_run *run,
 {
     AUTO_FREE char *given = json_value_string(v[STACK]);
     AUTO_FREE char *project = json_value_string(v[PROJECT]);
-    AUTO_FREE char *former = json_value_string(v[FORMER]);
     struct stack last = {.document = request, .origin = v[ORIGIN]};
     const char *name = given != NULL ? given : "";
     struct bytes item;
@@ -373,13 +363,8 @@ static bool read_stacks(struct stack_run *run,
         }
     }
     if (stack_name_valid(given) && stack_name_valid(project)) {
-        const struct catalog *c = &run->change->catalog;
-        bool keeps = stack_name_valid(former) &&
-                     project_keeps_name(c, former, project, v[ORIGIN], v[TEXT]);
-
         name = project_stack(
-            c, given, keeps ? former : project, v[ORIGIN], v[TEXT]);
-        last.has_former_name = name == former;
+            &run->change->catalog, given, project, v[ORIGIN], v[TEXT]);
         last.is_guessed = true;
         last.is_named_by_file = name == given;
     } else if (project != NULL) {

@@ -38,7 +38,6 @@ struct stack {
     bool skipped;
     bool is_guessed;       /* its name comes from project_stack(), */
     bool is_named_by_file; /* which chose that of the file */
-    bool has_former_name;  /* or the one that an earlier release read */
     bool is_legacy; /* last stored by 0.8.0 or earlier: see stack_export.h */
     struct {
         bool allowed;
