@@ -67,8 +67,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/client/endpoint_series.h \
 	%D%/cli/command/dev.c \
 	%D%/cli/command/dev.h \
-	%D%/cli/command/dev_rotation.c \
-	%D%/cli/command/dev_rotation.h \
 	%D%/cli/command/dev_run.c \
 	%D%/cli/command/dev_token.c \
 	%D%/cli/command/dev_trust.c \

@@ -146,18 +146,15 @@ TAP_CASE(dev_issues_a_certificate_for_another_host)
     tap_equal(inode(dev.ca), before);
 }
 
-TAP_CASE(dev_reports_an_authority_that_may_not_sign_for_the_host)
+TAP_CASE(dev_replaces_an_authority_that_may_not_sign_for_the_host)
 {
     struct dev dev;
-    ino_t before;
 
     prepare_at("abroad", "127.0.0.1", NOW_S, &dev);
-    tap_check(!dev.ca_outgrown);
-    before = inode(dev.ca);
+    tap_check(!dev.ca_replaced);
     prepare_at("abroad", "weir.example", NOW_S, &dev);
-    tap_check(dev.ca_outgrown);
-    tap_equal(inode(dev.ca), before);
-    tap_check(serves(&dev, "127.0.0.1", NOW_S));
+    tap_check(dev.ca_replaced);
+    tap_check(serves(&dev, "weir.example", NOW_S));
 }
 
 TAP_CASE(dev_needs_no_certificate_for_all_addresses)

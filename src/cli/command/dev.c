@@ -17,6 +17,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define DAY_S UINT64_C(86400)
 #define AUTHORITY_DAYS 3650
@@ -231,11 +232,15 @@ static int make_certificates(struct dev *dev,
     if (rc != 0) {
         return rc;
     }
-    dev->ca_outgrown =
+    dev->ca_replaced =
         certificate_outgrown(buffer_view(&authority.pem), &request);
-    return dev->ca_outgrown
-               ? 0
-               : make_server(dev, &request, now_s, &authority, why);
+    if (dev->ca_replaced) {
+        certificate_done(&authority);
+        rc = unlink(dev->ca) != 0
+                 ? file_failed(why, "replace", dev->ca)
+                 : make_authority(dev, &request, now_s, &authority, why);
+    }
+    return rc != 0 ? rc : make_server(dev, &request, now_s, &authority, why);
 }
 
 void dev_choose_dns(struct dev *dev, const char *tls_host, const char *dns)

@@ -35,7 +35,7 @@ struct dev {
     char ca_key[FILE_PATH_BYTES_MAX];
     char certificate[FILE_PATH_BYTES_MAX];
     char certificate_key[FILE_PATH_BYTES_MAX];
-    bool ca_outgrown; /* set by dev_prepare() */
+    bool ca_replaced; /* set by dev_prepare() */
 
     /* Set by dev_choose_dns(). */
     char dns_host[ADDRESS_URL_BYTES_MAX]; /* of admin.dns; "": not set */
@@ -59,8 +59,8 @@ const char *dev_shared_host(const struct dev *dev, const char *tls_host);
 
 /* Make what is missing, and a new server certificate when there is none that
  * lasts for 30 days from `now_s` and holds `tls_host`. A wildcard address such
- * as 0.0.0.0 needs no place in it. If the authority has to be replaced, this
- * only sets `ca_outgrown`: see dev_rotation.h. Any error with a sentence. */
+ * as 0.0.0.0 needs no place in it. An authority that may sign for any
+ * host, or not for this one, is replaced. Any error with a sentence. */
 int dev_prepare(struct dev *dev,
                 const char *tls_host,
                 uint64_t now_s,

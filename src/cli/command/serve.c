@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "proto/peer/cluster_secret.h"
 #include "src/cli/args/commands.h"
-#include "src/cli/command/dev_rotation.h"
 #include "src/cli/command/serve_cluster.h"
 #include "src/config/control_plane/plane.h"
 #include "src/config/load/settings_doubts.h"
@@ -145,7 +144,6 @@ struct serve {
     void *context;
     struct plane plane;
     struct serve_reloaded *last; /* in force; NULL: what it started with */
-    struct dev_rotation rotation;
 };
 
 /* `config`, the file that the settings are from or NULL, and `s` are borrowed.
@@ -190,7 +188,6 @@ static void on_ready(const struct address at[SERVER_PORTS], void *context)
 {
     struct serve *s = context;
 
-    dev_rotation_commit(&s->rotation);
     plane_ready(&s->plane, at);
     s->herald(s->context, &s->options, at);
     (void)fflush(stdout);
@@ -338,12 +335,8 @@ static int serve(struct serve *s, struct why *why)
     server.options.on_reload = on_reload;
     server.options.context = s;
     if (rc == 0) {
-        rc = dev_rotation_begin(&s->rotation, &o->dev, &server.options, why);
-    }
-    if (rc == 0) {
         rc = server_run(&server.options, why);
     }
-    dev_rotation_end(&s->rotation);
     plane_done(&s->plane);
     free_reloaded(s->last);
     server_done(&server);
@@ -376,6 +369,16 @@ int serve_run(const struct options *o, serve_herald *herald, void *context)
     }
     logger_init(STDERR_FILENO, s.options.settings.log_level);
     logger_use(s.options.settings.log_format);
+    if (s.options.dev.ca_replaced) {
+        logger_line(LOGGER_DEV_CA_REPLACED,
+                    "file=\"%s\" reason=\"the previous CA could sign for any "
+                    "host, or could not sign for this one\" action=\"remove "
+                    "the previous CA from your trust stores, run 'weir dev "
+                    "trust %s', and restart browsers and programs that read "
+                    "this file\"",
+                    s.options.dev.ca,
+                    s.options.dev.dir);
+    }
     if ((serve_cluster_wanted(&s.options.settings) &&
          serve_cluster_read(&s.options.settings, &s.cluster, &why) != 0) ||
         serve(&s, &why) != 0) {

@@ -250,11 +250,6 @@
       "Events for /weir/connections could not be stored, for a reason that "   \
       "would also refuse a publish. The next stored event reports how many "   \
       "were lost.")                                                            \
-    X(DEV_CA_NOT_REPLACED,                                                     \
-      ERROR,                                                                   \
-      "dev.ca_not_replaced",                                                   \
-      "A development node serves with a new certificate authority, but could " \
-      "not rename its files. Check the permissions of DIR/dev and restart.")   \
     X(DEV_CA_REPLACED,                                                         \
       WARN,                                                                    \
       "dev.ca_replaced",                                                       \
