@@ -4,6 +4,8 @@
 #include "base/alloc.h"
 
 #include <sodium.h>
+#include <stdckdint.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,6 +43,31 @@ void *alloc_zero(size_t size)
 void *alloc_resize(void *old, size_t size)
 {
     return not_null(realloc(old, size > 0 ? size : 1), size);
+}
+
+size_t alloc_size(size_t head, size_t count, size_t size)
+{
+    size_t total;
+
+    if (ckd_mul(&total, count, size) || ckd_add(&total, total, head)) {
+        (void)not_null(NULL, SIZE_MAX);
+    }
+    return total;
+}
+
+void *alloc_array(size_t count, size_t size)
+{
+    return alloc_raw(alloc_size(0, count, size));
+}
+
+void *alloc_array_zero(size_t count, size_t size)
+{
+    return alloc_zero(alloc_size(0, count, size));
+}
+
+void *alloc_array_resize(void *old, size_t count, size_t size)
+{
+    return alloc_resize(old, alloc_size(0, count, size));
 }
 
 char *alloc_text(const char *text)

@@ -16,6 +16,15 @@ void *alloc_zero(size_t size);
 /* As realloc(): what `old` held moves along, and `old` is gone. NULL: new. */
 void *alloc_resize(void *old, size_t size);
 
+/* The same for `count` elements of `size` bytes. A product that overflows ends
+ * the process, instead of giving less memory than the caller will use. */
+void *alloc_array(size_t count, size_t size);
+void *alloc_array_zero(size_t count, size_t size);
+void *alloc_array_resize(void *old, size_t count, size_t size);
+
+/* The size of `head` bytes and such an array, with the same check. */
+size_t alloc_size(size_t head, size_t count, size_t size);
+
 char *alloc_text(const char *text); /* a copy */
 
 /* For secrets, after sodium_init(): pages of their own, which are not swapped

@@ -21,7 +21,7 @@ char *texts_string(struct bytes text)
 void texts_add(struct texts *list, struct bytes text)
 {
     list->items =
-        alloc_resize(list->items, (list->count + 2) * sizeof(*list->items));
+        alloc_array_resize(list->items, list->count + 2, sizeof(*list->items));
     list->items[list->count++] = texts_string(text);
     list->items[list->count] = NULL;
 }

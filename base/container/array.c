@@ -18,7 +18,7 @@ void *array_grow(void *array,
         return array;
     }
     *capacity = 2 * count + 16;
-    return alloc_resize(array, *capacity * element_bytes);
+    return alloc_array_resize(array, *capacity, element_bytes);
 }
 
 void array_open(void *array, size_t count, size_t at, size_t element_bytes)

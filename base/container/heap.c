@@ -64,7 +64,8 @@ void heap_insert(struct heap *h, struct heap_node *node, uint64_t due)
     check(node->slot == HEAP_NO_SLOT);
     if (h->count == h->capacity) {
         h->capacity = h->capacity * 2 + 16;
-        h->slots = alloc_resize(h->slots, h->capacity * sizeof(h->slots[0]));
+        h->slots =
+            alloc_array_resize(h->slots, h->capacity, sizeof(h->slots[0]));
     }
     node->due = due;
     put(h, h->count++, node);

@@ -95,13 +95,13 @@ static void split(struct map *m)
 static void grow(struct map *m)
 {
     if (m->slot_count == 0) {
-        m->slots = alloc_zero(MAP_SLOTS_MIN * sizeof(struct map_node *));
+        m->slots = alloc_array_zero(MAP_SLOTS_MIN, sizeof(struct map_node *));
         m->slot_count = MAP_SLOTS_MIN;
         m->mask = MAP_SLOTS_MIN - 1;
     } else if (m->count > m->mask) {
         check(m->count == m->slot_count && m->mask < INT32_MAX);
-        m->slots =
-            alloc_resize(m->slots, 2 * m->count * sizeof(struct map_node *));
+        m->slots = alloc_array_resize(
+            m->slots, 2 * m->count, sizeof(struct map_node *));
         m->mask = 2 * m->mask + 1;
     }
     for (int i = 0; i < SPLITS_PER_INSERT && m->slot_count <= m->mask; i++) {

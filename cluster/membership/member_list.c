@@ -15,8 +15,8 @@ void member_list_init(struct member_list *list, size_t max)
     check(max > 0);
     *list = (struct member_list){
         .max = max,
-        .by_id = alloc_zero(max * sizeof(struct member *)),
-        .round = alloc_zero(max * sizeof(struct member *)),
+        .by_id = alloc_array_zero(max, sizeof(struct member *)),
+        .round = alloc_array_zero(max, sizeof(struct member *)),
     };
 }
 

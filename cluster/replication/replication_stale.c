@@ -104,7 +104,7 @@ static void begin(struct replication *r)
     if (!s->active) {
         s->active = true;
         s->since_ms = r->now_ms;
-        s->values = alloc_raw(VALUES_MAX * sizeof(s->values[0]));
+        s->values = alloc_array(VALUES_MAX, sizeof(s->values[0]));
         buffer_init(&s->question, PEER_CONTROL_BYTES_MAX);
     }
     s->from = 1;
@@ -319,7 +319,7 @@ static void send_check(struct replication *r)
 static bool drop_ended(struct replication *r)
 {
     const struct replication_stale *s = &r->stale;
-    AUTO_FREE uint64_t *places = alloc_raw(VALUES_MAX * sizeof(*places));
+    AUTO_FREE uint64_t *places = alloc_array(VALUES_MAX, sizeof(*places));
     size_t count = 0;
 
     check(s->active && (s->witnessed || s->count == 0));

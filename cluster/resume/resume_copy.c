@@ -65,8 +65,8 @@ static void add_slot(struct resume_store *s)
     struct resume_copy *c;
 
     if (s->slot_count > s->slot_mask) {
-        s->slots = alloc_resize(
-            s->slots, 2 * s->slot_count * sizeof(struct resume_copy *));
+        s->slots = alloc_array_resize(
+            s->slots, 2 * s->slot_count, sizeof(struct resume_copy *));
         s->slot_mask = 2 * s->slot_mask + 1;
     }
     from = &s->slots[s->slot_count & (s->slot_mask >> 1)];

@@ -30,7 +30,7 @@ void registry_feed_prepare(struct registry *r)
 {
     guard_lock(&r->guard);
     if (r->digests == NULL) {
-        r->digests = alloc_zero(REGISTRY_BUCKETS * sizeof(r->digests[0]));
+        r->digests = alloc_array_zero(REGISTRY_BUCKETS, sizeof(r->digests[0]));
         list_each(node, &r->editions)
         {
             registry_table_share(r, registry_table_at(node));

@@ -310,7 +310,7 @@ static void list_members(const struct seats_channel *c,
                          struct buffer *out)
 {
     AUTO_FREE struct seats_member **rows =
-        alloc_raw(smaller(c->members.count, max) * sizeof(*rows));
+        alloc_array(smaller(c->members.count, max), sizeof(*rows));
     size_t count = 0;
 
     list_each(node, &c->arrivals)

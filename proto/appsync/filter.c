@@ -126,7 +126,7 @@ static struct filter_slot *add_slot(struct filter_event *e, uint64_t hash)
         size_t count = e->mask + 1;
 
         e->mask = 2 * e->mask + 1;
-        e->slots = alloc_zero(2 * count * sizeof(old[0]));
+        e->slots = alloc_array_zero(2 * count, sizeof(old[0]));
         while (count-- > 0) {
             *find_slot(e, old[count].hash) = old[count];
         }
@@ -200,7 +200,7 @@ static void parse_event(struct filter_event *e, uint64_t seed, bool deep)
     struct json j;
 
     free(e->slots);
-    e->slots = alloc_zero(SLOTS_MIN * sizeof(e->slots[0]));
+    e->slots = alloc_array_zero(SLOTS_MIN, sizeof(e->slots[0]));
     e->mask = SLOTS_MIN - 1;
     e->used = e->count = 0;
     e->deep = deep;

@@ -53,7 +53,7 @@ void regex_free(struct regex *r)
 
 char *regex_escape_dots(const char *pattern)
 {
-    char *ret = alloc_zero(2 * strlen(pattern) + 1);
+    char *ret = alloc_zero(alloc_size(1, strlen(pattern), 2));
     struct regex *names;
     bool has_name;
 

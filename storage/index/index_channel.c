@@ -137,7 +137,7 @@ static void resize(struct index_channel *c, uint32_t capacity)
 
     check(capacity >= c->count && capacity >= own_capacity(c));
     if (ring) {
-        words = alloc_raw(capacity * slot_bytes);
+        words = alloc_array(capacity, slot_bytes);
     }
     if (c->count > 0) { /* the ring may wrap around once */
         uint32_t first = (uint32_t)smaller(c->count, c->capacity - c->head);
@@ -462,7 +462,7 @@ void index_channel_follow(struct index_channel *c)
     c->capacity = own_capacity(c) > c->count ? own_capacity(c) : c->count;
     if (has_ring(c)) {
         c->words.ring =
-            alloc_raw((size_t)c->capacity * c->width * sizeof(uint32_t));
+            alloc_array((size_t)c->capacity * c->width, sizeof(uint32_t));
     }
     for (uint32_t n = 0; n < c->count; n++) {
         slot(c, n)[0] = slot(&before, n)[0];

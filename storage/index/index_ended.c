@@ -27,7 +27,8 @@ static struct index_ended_entry *entry_of(const struct index_channel *c)
 static void resize(struct index_ended *e)
 {
     e->capacity = 2 * e->count + 16;
-    e->entries = alloc_resize(e->entries, e->capacity * sizeof(*e->entries));
+    e->entries =
+        alloc_array_resize(e->entries, e->capacity, sizeof(*e->entries));
 }
 
 static void compact(struct index_ended *e)

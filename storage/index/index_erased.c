@@ -84,7 +84,7 @@ static void insert_run(struct index *i,
                        size_t at,
                        struct index_erased_run run)
 {
-    p->runs = alloc_resize(p->runs, (p->count + 1) * sizeof(run));
+    p->runs = alloc_array_resize(p->runs, p->count + 1, sizeof(run));
     memmove(p->runs + at + 1, p->runs + at, (p->count++ - at) * sizeof(run));
     p->runs[at] = run;
     i->erased.run_count++;
@@ -181,8 +181,8 @@ static struct erased_pattern *add_block(
     }
     for (size_t n = 0; n < traits->count; n++) {
         if (!has_partition(p, traits->partitions[n])) {
-            p->partitions = alloc_resize(
-                p->partitions, (p->partition_count + 1) * sizeof(uint64_t));
+            p->partitions = alloc_array_resize(
+                p->partitions, p->partition_count + 1, sizeof(uint64_t));
             p->partitions[p->partition_count++] = traits->partitions[n];
         }
     }

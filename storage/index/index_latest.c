@@ -76,8 +76,8 @@ static struct index_candidate *add_candidate(struct index *i, uint64_t place)
 
     if (count == i->latest.candidate_capacity) {
         i->latest.candidate_capacity = 2 * count + 64;
-        list = i->latest.candidates =
-            alloc_resize(list, i->latest.candidate_capacity * sizeof(*list));
+        list = i->latest.candidates = alloc_array_resize(
+            list, i->latest.candidate_capacity, sizeof(*list));
     }
     for (; at > 0 && list[at - 1].winner.place >= place; at--) {
         list[at] = list[at - 1];

@@ -86,7 +86,7 @@ void index_window_floors(struct index *i,
 
     i->revision++;
     map_each(&i->spaces, clear_floors, i);
-    i->floors = alloc_resize(i->floors, (count + 1) * sizeof(*floors));
+    i->floors = alloc_array_resize(i->floors, count + 1, sizeof(*floors));
     for (size_t n = 0; n < count; n++) {
         struct index_space *s = index_channel_space(i, floors[n].name_space);
 
@@ -254,7 +254,7 @@ static void add_name(struct map_node *node, void *context)
 struct bytes *index_window_names(struct index *i, size_t *ret_count)
 {
     INDEX_HOLD(i);
-    struct bytes *names = alloc_raw((i->spaces.count + 1) * sizeof(*names));
+    struct bytes *names = alloc_array(i->spaces.count + 1, sizeof(*names));
     struct bytes *next = names;
 
     map_each(&i->spaces, add_name, (void *)&next);

@@ -42,7 +42,7 @@ static void resize(struct key_table *t, size_t slot_count)
     size_t old_count = t->slot_count;
 
     check(slot_count > t->count);
-    t->slots = alloc_zero(slot_count * sizeof(*t->slots));
+    t->slots = alloc_array_zero(slot_count, sizeof(*t->slots));
     t->slot_count = slot_count;
     for (size_t n = 0; n < old_count; n++) {
         if (old[n].place != 0) {

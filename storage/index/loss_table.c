@@ -187,8 +187,8 @@ static void *append(struct loss_rows *rows)
         size_t chunks = larger(2 * chunk, 1);
         size_t words = chunks * rows->chunk_rows * rows->width;
 
-        rows->words = alloc_resize(rows->words, words * sizeof(uint64_t));
-        rows->changed = alloc_resize(rows->changed, chunks * sizeof(bool));
+        rows->words = alloc_array_resize(rows->words, words, sizeof(uint64_t));
+        rows->changed = alloc_array_resize(rows->changed, chunks, sizeof(bool));
         memset(rows->changed + chunk, 0, (chunks - chunk) * sizeof(bool));
     }
     return loss_table_row(rows, rows->count++);

@@ -19,7 +19,7 @@ static void grow(struct page_set *s, size_t word_count)
 {
     if (word_count > s->word_count) {
         word_count = (word_count + GROW_WORDS - 1) / GROW_WORDS * GROW_WORDS;
-        s->words = alloc_resize(s->words, word_count * sizeof(*s->words));
+        s->words = alloc_array_resize(s->words, word_count, sizeof(*s->words));
         memset(s->words + s->word_count,
                0,
                (word_count - s->word_count) * sizeof(*s->words));

@@ -53,7 +53,7 @@ static void rebuild(struct span_list *l, uint64_t added)
             break;
         }
     }
-    l->places = alloc_zero(total * sizeof(uint64_t));
+    l->places = alloc_array_zero(total, sizeof(uint64_t));
     for (size_t level = 0; level < l->level_count; level++) {
         l->ends[level] = l->places + offsets[level];
     }

@@ -23,7 +23,7 @@ void journal_init(struct journal *j)
         .fd = -1,
         .memory = memory,
         .image = memory + (-(uintptr_t)memory % JOURNAL_BLOCK_BYTES),
-        .slots = alloc_raw(JOURNAL_SLOTS_MAX * sizeof(j->slots[0]))};
+        .slots = alloc_array(JOURNAL_SLOTS_MAX, sizeof(j->slots[0]))};
 }
 
 static void close_file(struct journal *j)

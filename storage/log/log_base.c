@@ -19,7 +19,8 @@ void log_base_done(struct log_base *b)
 static void resize(struct log_base *b)
 {
     b->capacity = b->count + b->count / 2 + 16;
-    b->entries = alloc_resize(b->entries, b->capacity * sizeof(b->entries[0]));
+    b->entries =
+        alloc_array_resize(b->entries, b->capacity, sizeof(b->entries[0]));
 }
 
 /* Only a repaired record is not the newest. */

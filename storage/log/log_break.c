@@ -117,7 +117,7 @@ bool log_break_add(struct log *log,
         (at < o->break_count && o->breaks[at].until == b->until)) {
         return false;
     }
-    o->breaks = alloc_resize(o->breaks, (o->break_count + 1) * sizeof(*b));
+    o->breaks = alloc_array_resize(o->breaks, o->break_count + 1, sizeof(*b));
     ARRAY_OPEN(o->breaks, o->break_count++, at);
     o->breaks[at] = *b;
     log->forks.count += b->fork;

@@ -27,9 +27,9 @@ void log_corrupt_note(struct log *log, uint64_t place)
     if (is_at(log, rank, place) || log->damage.count == LOG_CORRUPT_MAX) {
         return;
     }
-    log->damage.records =
-        alloc_resize(log->damage.records,
-                     (log->damage.count + 1) * sizeof(*log->damage.records));
+    log->damage.records = alloc_array_resize(log->damage.records,
+                                             log->damage.count + 1,
+                                             sizeof(*log->damage.records));
     ARRAY_OPEN(log->damage.records, log->damage.count, rank);
     log->damage.records[rank] =
         (struct log_corrupt){.place = place, .nameless = !log->scanned};

@@ -210,7 +210,7 @@ static void add_hole(struct log_origin *o,
             }
         }
         h->capacity = 2 * h->count + 4;
-        h->entries = alloc_resize(h->entries, h->capacity * sizeof(hole));
+        h->entries = alloc_array_resize(h->entries, h->capacity, sizeof(hole));
     }
     h->entries[h->count++] = hole;
 }

@@ -68,7 +68,7 @@ static struct log_loss_told *told_of(struct log *log, uint64_t origin)
         }
     }
     l->told_count %= VECTOR_ORIGINS_MAX; /* a full list starts again */
-    l->told = alloc_resize(l->told, ++l->told_count * sizeof(*l->told));
+    l->told = alloc_array_resize(l->told, ++l->told_count, sizeof(*l->told));
     l->told[l->told_count - 1] = (struct log_loss_told){.origin = origin};
     return &l->told[l->told_count - 1];
 }

@@ -132,7 +132,7 @@ static int put_entries(struct log *log,
                        const struct vector_entry *entries,
                        size_t count)
 {
-    uint64_t *little = alloc_raw(count * VECTOR_ENTRY_BYTES + 1);
+    uint64_t *little = alloc_array(count, VECTOR_ENTRY_BYTES);
     int error;
 
     for (size_t n = 0; n < count; n++) {
@@ -497,7 +497,7 @@ static struct vector_entry *list_sequences(struct log *log,
 {
     HOLD(&log->known_lock);
     struct vector_entry *entries =
-        alloc_raw((log->origin_count + 1) * sizeof(entries[0]));
+        alloc_array(log->origin_count + 1, sizeof(entries[0]));
     size_t count = 0;
 
     for (; count < log->origin_count; count++) {

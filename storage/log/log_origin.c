@@ -24,7 +24,7 @@ __attribute__((noinline)) static struct log_origin *add(struct log *log,
     struct log_origin *o;
 
     log->origins =
-        alloc_resize(log->origins, (log->origin_count + 1) * sizeof(*o));
+        alloc_array_resize(log->origins, log->origin_count + 1, sizeof(*o));
     o = &log->origins[at];
     memmove(o + 1, o, (log->origin_count++ - at) * sizeof(*o));
     *o = (struct log_origin){.origin = origin};
@@ -107,7 +107,7 @@ static void make_room(struct log_origin *o)
     }
     if (o->mark_begin <= count) {
         o->mark_capacity = 2 * count + 16;
-        marks = alloc_raw(o->mark_capacity * sizeof(marks[0]));
+        marks = alloc_array(o->mark_capacity, sizeof(marks[0]));
     }
     if (count > 0) {
         memmove(marks, o->marks + o->mark_begin, count * sizeof(marks[0]));

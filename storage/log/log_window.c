@@ -505,7 +505,7 @@ static int change(struct log *log,
 int log_window_revive(struct log *log, struct why *why)
 {
     AUTO_FREE struct index_change *changes =
-        alloc_raw((log->spaces.by_name.count + 1) * sizeof(*changes));
+        alloc_array(log->spaces.by_name.count + 1, sizeof(*changes));
     size_t count = 0;
     int rc = 0;
 
@@ -539,7 +539,7 @@ int log_window_change(struct log *log,
                       struct why *why)
 {
     AUTO_FREE struct index_change *changes =
-        alloc_raw((count + log->spaces.by_name.count + 1) * sizeof(*changes));
+        alloc_array(count + log->spaces.by_name.count + 1, sizeof(*changes));
     size_t changed = 0;
     struct list unnamed;
     struct list *next;

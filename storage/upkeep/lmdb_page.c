@@ -286,7 +286,7 @@ static int wipe_gaps(struct lmdb_file *f,
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static int wipe_pages(struct lmdb_file *f, const struct wipe_visit *v)
 {
-    AUTO_FREE uint8_t *pages = alloc_raw(v->count * f->page_bytes);
+    AUTO_FREE uint8_t *pages = alloc_array(v->count, f->page_bytes);
     int error = wipe_gaps(f, v, pages);
 
     if (error == ENODATA) {

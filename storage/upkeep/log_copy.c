@@ -522,7 +522,7 @@ static struct chain *chain_of(struct copier *c, uint64_t origin)
                                     .missing = {.cap = SIZE_MAX / 4}};
 
         c->chains =
-            alloc_resize(c->chains, (c->chain_count + 1) * sizeof(chain));
+            alloc_array_resize(c->chains, c->chain_count + 1, sizeof(chain));
         ARRAY_OPEN(c->chains, c->chain_count++, at);
         c->chains[at] = chain;
     }

@@ -339,7 +339,7 @@ void log_evict_done(struct log_evict *e)
 static void begin(struct log_evict *e)
 {
     if (e->open == NULL) {
-        e->open = alloc_raw(RUNS_MAX * sizeof(e->open[0]));
+        e->open = alloc_array(RUNS_MAX, sizeof(e->open[0]));
     }
     e->count = 0;
     e->more = false;

@@ -162,7 +162,7 @@ int log_floor_apply(struct log *log,
         (count == 0 || state->progress == progress_of(log, state))) {
         return 0;
     }
-    located = alloc_zero((count + 1) * sizeof(*located));
+    located = alloc_array_zero(count + 1, sizeof(*located));
     state->open = false;
     state->until_ms = 0;
     state->ends.count = 0;

@@ -79,8 +79,8 @@ static int find_carried(struct log *log, MDB_cursor *cursor, void *context)
             rank++;
         }
         v.mv_data = memcpy(alloc_raw(v.mv_size), v.mv_data, v.mv_size);
-        f->carried = alloc_resize(f->carried,
-                                  (f->carried_count + 1) * sizeof(*f->carried));
+        f->carried = alloc_array_resize(
+            f->carried, f->carried_count + 1, sizeof(*f->carried));
         f->carried[f->carried_count++] = (struct log_carried){place, rank, v};
     }
     return 0;
@@ -190,7 +190,8 @@ int log_move(struct log *log,
 {
     bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
     struct log_flush f = {.events = events, .count = count, .moves = true};
-    AUTO_FREE struct event **sorted = alloc_raw(count * sizeof(struct event *));
+    AUTO_FREE struct event **sorted =
+        alloc_array(count, sizeof(struct event *));
     int rc;
 
     check(!log->read_only && count > 0);

@@ -26,7 +26,7 @@
 
 void log_partition_set(struct log *log, const uint64_t *origins, size_t count)
 {
-    uint64_t *sorted = alloc_raw((count + 1) * sizeof(sorted[0]));
+    uint64_t *sorted = alloc_array(count + 1, sizeof(sorted[0]));
 
     for (size_t n = 0; n < count; n++) {
         sorted[n] = origins[n];

@@ -208,7 +208,7 @@ uint64_t log_prune_crowd_ms(struct log *log,
                             size_t kept)
 {
     HOLD(&log->known_lock);
-    uint64_t *last = alloc_raw((log->origin_count + 1) * sizeof(last[0]));
+    uint64_t *last = alloc_array(log->origin_count + 1, sizeof(last[0]));
     size_t all = count_of_nodes(log);
     size_t over = all > kept ? all - kept : 0;
     size_t count = 0;

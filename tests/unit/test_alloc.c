@@ -3,7 +3,10 @@
 #include "base/alloc.h"
 #include "tests/lib/tap.h"
 
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 TAP_CASE(raw_memory_of_no_bytes_is_not_null)
 {
@@ -48,6 +51,24 @@ TAP_CASE(resizing_to_no_bytes_still_gives_memory)
 
     tap_check(memory != NULL);
     free(memory);
+}
+
+/* Unchecked, both sizes would wrap around to a few bytes. */
+TAP_CASE(a_size_that_overflows_ends_the_process)
+{
+    tap_equal(alloc_size(3, 4, 5), 23);
+    for (int adds = 0; adds <= 1; adds++) {
+        pid_t child = fork();
+        int status;
+
+        if (child == 0) {
+            free(adds ? alloc_raw(alloc_size(16, SIZE_MAX / 8, 8))
+                      : alloc_array(SIZE_MAX / 8 + 2, 8));
+            _exit(0);
+        }
+        tap_equal(waitpid(child, &status, 0), child);
+        tap_check(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+    }
 }
 
 TAP_CASE(a_text_is_copied_with_its_end)

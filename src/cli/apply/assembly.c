@@ -293,8 +293,9 @@ int assembly_read(const char *dir,
                   struct why *why)
 {
     CLEANUP(assembly_done)
-    struct assembly a = {
-        .stacks = alloc_zero(ARTIFACTS_MAX * sizeof(*a.stacks)), .why = why};
+    struct assembly a = {.stacks =
+                             alloc_array_zero(ARTIFACTS_MAX, sizeof(*a.stacks)),
+                         .why = why};
     int rc = read_manifest(&a, dir, 0);
 
     if (rc == 0) {

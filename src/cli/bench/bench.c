@@ -144,8 +144,8 @@ static int measure(const struct bench_settings *s,
         return rc;
     }
     r.state = alloc_zero(r.load->state_bytes);
-    r.publishers =
-        alloc_zero((size_t)s->connections * sizeof(struct bench_publisher *));
+    r.publishers = alloc_array_zero((size_t)s->connections,
+                                    sizeof(struct bench_publisher *));
     rc = bench_run(&r, why);
     bench_crowd_free(r.crowd);
     for (size_t i = 0; i < r.publisher_count; i++) {

@@ -189,7 +189,8 @@ void bench_crowd_open(struct bench_run *run,
     crowd->begin = begin;
     crowd->count = subscribers;
     crowd->channels = channels;
-    crowd->subscribers = alloc_zero(subscribers * sizeof(struct subscriber));
+    crowd->subscribers =
+        alloc_array_zero(subscribers, sizeof(struct subscriber));
     for (size_t i = 0; i < subscribers; i++) {
         crowd->subscribers[i].crowd = crowd;
         bench_frames_init(&crowd->subscribers[i].frames);

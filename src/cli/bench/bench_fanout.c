@@ -135,7 +135,7 @@ static void load_open(struct bench_run *run)
 {
     size_t subscribers = (size_t)run->settings->connections;
 
-    run->next = alloc_zero(subscribers * sizeof(*run->next));
+    run->next = alloc_array_zero(subscribers, sizeof(*run->next));
     bench_crowd_open(run, subscribers, 1, NULL);
 }
 

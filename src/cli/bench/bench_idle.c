@@ -48,7 +48,7 @@ static void load_open(struct bench_run *run)
 {
     size_t connections = (size_t)run->settings->connections;
 
-    run->next = alloc_zero(connections * sizeof(*run->next));
+    run->next = alloc_array_zero(connections, sizeof(*run->next));
     bench_crowd_open(run, connections, connections, NULL);
 }
 

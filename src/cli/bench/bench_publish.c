@@ -76,7 +76,7 @@ static uint64_t *next_new(const struct bench_settings *settings)
     uint64_t channels = settings->channels;
     uint64_t publishers = settings->connections;
     uint64_t *next =
-        alloc_zero((size_t)(channels * publishers) * sizeof(uint64_t));
+        alloc_array_zero((size_t)(channels * publishers), sizeof(uint64_t));
 
     for (uint64_t c = 0; c < channels; c++) {
         for (uint64_t p = 0; p < publishers; p++) {

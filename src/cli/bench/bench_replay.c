@@ -79,8 +79,8 @@ static void load_open(struct bench_run *run)
                    sizeof(r->begin),
                    "\"replay\":{\"last\":%" PRIu64 "}",
                    run->settings->events);
-    run->next =
-        alloc_zero((size_t)run->settings->connections * sizeof(*run->next));
+    run->next = alloc_array_zero((size_t)run->settings->connections,
+                                 sizeof(*run->next));
     bench_publisher_open(run, run->settings->transport);
 }
 

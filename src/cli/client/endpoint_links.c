@@ -190,8 +190,8 @@ static void on_retry(uv_timer_t *timer)
 
 void endpoint_links_start(struct endpoint_links *l, uv_loop_t *loop)
 {
-    l->readers = alloc_zero(l->count * sizeof(l->readers[0]));
-    l->links = alloc_zero((1 + l->count) * sizeof(l->links[0]));
+    l->readers = alloc_array_zero(l->count, sizeof(l->readers[0]));
+    l->links = alloc_array_zero(1 + l->count, sizeof(l->links[0]));
     check(uv_timer_init(loop, &l->retry) == 0);
     l->retry.data = l;
     retry_within(l, 0);

@@ -41,7 +41,7 @@ static bool add(struct endpoint_route *r, struct bytes list, bool tls)
             url.tls == tls) {
             size_t at = randombytes_uniform((uint32_t)r->count + 1);
 
-            r->urls = alloc_resize(r->urls, (r->count + 1) * sizeof(url));
+            r->urls = alloc_array_resize(r->urls, r->count + 1, sizeof(url));
             r->urls[r->count] = url;
             r->urls[r->count++] = r->urls[at];
             r->urls[at] = url;

@@ -137,7 +137,7 @@ void endpoint_series_run(const struct endpoint *endpoint,
     struct run r = {.series = series,
                     .options = endpoint_http_options(endpoint)};
     AUTO_FREE struct series_lane *lanes =
-        alloc_zero(series->connections_max * sizeof(*lanes));
+        alloc_array_zero(series->connections_max, sizeof(*lanes));
 
     r.options.method = series->method;
     check(uv_loop_init(&r.loop) == 0);

@@ -395,7 +395,7 @@ static void erase_operands(struct erase_job *e)
     size_t identifiers = e->options->operand_count - FIRST_IDENTIFIER;
 
     e->count = 1 + (larger(identifiers, 1) - 1) / ERASURE_IDENTIFIERS_MAX;
-    e->items = alloc_zero(e->count * sizeof(*e->items));
+    e->items = alloc_array_zero(e->count, sizeof(*e->items));
     endpoint_series_run(&e->endpoint,
                         &(struct endpoint_series){.method = "DELETE",
                                                   .count = e->count,

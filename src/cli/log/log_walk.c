@@ -192,7 +192,7 @@ static uint64_t channel_after(const struct log_walk *w, struct bytes channel)
     if (max == 0) {
         return 0;
     }
-    places = alloc_zero(max * sizeof(*places));
+    places = alloc_array_zero(max, sizeof(*places));
     count = index_last(log_index(w->log), channel, places, max);
     return count == 0 ? 0 : places[0] - 1;
 }

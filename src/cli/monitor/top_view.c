@@ -269,7 +269,7 @@ static struct top_section read_section(const struct top_kind *kind,
 
     json_value_items(&j, json_value_at(sample, kind->path));
     while (json_value_item(&j, &row)) {
-        s.rows = alloc_resize(s.rows, (s.count + 1) * sizeof(s.rows[0]));
+        s.rows = alloc_array_resize(s.rows, s.count + 1, sizeof(s.rows[0]));
         s.rows[s.count] = (struct top_row){row, trouble_of(kind, row), s.count};
         s.count++;
     }

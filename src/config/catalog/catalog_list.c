@@ -10,8 +10,8 @@
 static void insert(struct catalog_list *list, size_t at, struct resource *r)
 {
     if ((list->count & (list->count - 1)) == 0) { /* 0, or a power of two */
-        list->items = alloc_resize(
-            list->items, (2 * list->count + 1) * sizeof(struct resource *));
+        list->items = alloc_array_resize(
+            list->items, 2 * list->count + 1, sizeof(struct resource *));
     }
     ARRAY_OPEN(list->items, list->count++, at);
     list->items[at] = r;

@@ -20,7 +20,8 @@ static void add_error(struct config_snapshot *s,
     struct config_error *e = alloc_raw(sizeof(*e));
 
     *e = (struct config_error){.resource = resource_new(r), .why = *why};
-    s->errors = alloc_resize(s->errors, (s->error_count + 1) * sizeof(void *));
+    s->errors =
+        alloc_array_resize(s->errors, s->error_count + 1, sizeof(void *));
     s->errors[s->error_count++] = e;
     s->unusable_count++;
 }
@@ -62,7 +63,8 @@ void compile_sources_list(struct config_snapshot *s,
                     &why);
                 continue;
             }
-            s->sources = alloc_resize(s->sources, all.count * sizeof(void *));
+            s->sources =
+                alloc_array_resize(s->sources, all.count, sizeof(void *));
             s->sources[s->source_count++] = t->items[k];
         }
     }

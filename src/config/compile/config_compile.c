@@ -90,7 +90,7 @@ static struct compile_group *group_new(size_t capacity)
     struct compile_group *g = alloc_zero(sizeof(*g));
 
     atomic_init(&g->refs, 1);
-    g->slots = alloc_raw(capacity * sizeof(*g->slots));
+    g->slots = alloc_array(capacity, sizeof(*g->slots));
     return g;
 }
 
@@ -218,7 +218,7 @@ static void assemble_api(struct compile_context *c,
         served->has_static_keys = served->key_count > 0;
     }
     served->keys =
-        alloc_raw((served->key_count + count) * sizeof(*served->keys));
+        alloc_array(served->key_count + count, sizeof(*served->keys));
     for (size_t i = 0; i < served->key_count; i++) {
         served->keys[i] = node->static_keys[i];
     }
@@ -374,7 +374,7 @@ static void finish(struct compile_result *result,
     static const struct namespace_table no_namespaces;
     struct config_snapshot *s = &result->snapshot;
 
-    s->apis = alloc_raw(result->group_count * sizeof(*s->apis));
+    s->apis = alloc_array(result->group_count, sizeof(*s->apis));
     for (size_t i = 0; i < result->group_count; i++) {
         const struct compile_group *g = result->groups[i];
 
@@ -386,8 +386,8 @@ static void finish(struct compile_result *result,
             const struct compile_entry *e = g->slots[k].entry;
 
             if (e->error != NULL) {
-                s->errors = alloc_resize(s->errors,
-                                         (s->error_count + 1) * sizeof(void *));
+                s->errors = alloc_array_resize(
+                    s->errors, s->error_count + 1, sizeof(void *));
                 s->errors[s->error_count++] = e->error;
                 s->unusable_count += e->failed;
             }
@@ -422,8 +422,8 @@ static struct bytes setting(struct bytes spec, const char *tag)
 static void add_unserved(struct config_snapshot *s, struct log_window w)
 {
     w.name_space = bytes_text(texts_string(w.name_space));
-    s->unserved = alloc_resize(s->unserved,
-                               (s->unserved_count + 1) * sizeof(*s->unserved));
+    s->unserved = alloc_array_resize(
+        s->unserved, s->unserved_count + 1, sizeof(*s->unserved));
     s->unserved[s->unserved_count++] = w;
 }
 
@@ -573,16 +573,16 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     result->snapshot = (struct config_snapshot){
         .refs = 1,
         .destroy = destroy,
-        .sinks = alloc_raw(
-            ((size_t)(sinks->end - sinks->at) + catalog->added_sinks.count) *
-            sizeof(void *)),
+        .sinks = alloc_array((size_t)(sinks->end - sinks->at) +
+                                 catalog->added_sinks.count,
+                             sizeof(void *)),
         .upgrade_hold = node->upgrade_hold,
         .dev_default = node->dev_default,
         .log = node->log,
         .resource_count = catalog->all.count,
         .unusable_count = catalog->unread};
     result->groups =
-        alloc_raw((size_t)(apis->end - apis->at + 1) * sizeof(void *));
+        alloc_array((size_t)(apis->end - apis->at + 1), sizeof(void *));
     result->groups[result->group_count++] = others.group =
         group_new(catalog->all.count + catalog->added_sinks.count);
     add_others(&run, &others);

@@ -138,7 +138,7 @@ static void add_grants(struct load_access_grants *all,
             if ((has_claim(g.patterns[0]) || has_claim(g.patterns[1])) &&
                 overlap(&g, 0, &g, 1, false)) {
                 all->items =
-                    alloc_resize(all->items, (all->count + 1) * sizeof(g));
+                    alloc_array_resize(all->items, all->count + 1, sizeof(g));
                 all->items[all->count++] = g;
             }
         }

@@ -275,7 +275,7 @@ int load_secrets_check(const struct settings *s, struct why *why)
     const struct auth_accounts *keys = &s->api.rules->access_keys;
     const struct cell_options *cell = &s->server.cell;
     const struct texts *files = &s->static_key_files;
-    struct buffer *texts = alloc_zero((files->count + 1) * sizeof(*texts));
+    struct buffer *texts = alloc_array_zero(files->count + 1, sizeof(*texts));
 
     add_file(&c,
              PURPOSE_CLUSTER,

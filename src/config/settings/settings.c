@@ -71,8 +71,8 @@ int settings_add_namespace(struct settings *s,
         return why_set(
             why, RC_TOO_LARGE, "more than %d namespaces", NAMESPACE_COUNT_MAX);
     }
-    s->namespaces =
-        alloc_resize(s->namespaces, (s->namespace_count + 1) * sizeof(**ret));
+    s->namespaces = alloc_array_resize(
+        s->namespaces, s->namespace_count + 1, sizeof(**ret));
     *ret = &s->namespaces[s->namespace_count];
     rc = settings_types_namespace_init(*ret, "", name, why);
     s->namespace_count += rc == 0;
@@ -93,8 +93,8 @@ int settings_add_function(struct settings *s,
                            "many functions");
         }
     }
-    s->functions = alloc_resize(
-        s->functions, (s->function_count + 1) * sizeof(*s->functions));
+    s->functions = alloc_array_resize(
+        s->functions, s->function_count + 1, sizeof(*s->functions));
     s->functions[s->function_count] =
         (struct settings_function){.name = texts_string(name)};
     *ret = &s->functions[s->function_count++];
@@ -121,7 +121,8 @@ int settings_add_sink(struct settings *s,
     }
     if (rc == 0) {
         settings_value_begin(&settings_titled_sink, &sink);
-        s->sinks = alloc_resize(s->sinks, (s->sink_count + 1) * sizeof(sink));
+        s->sinks =
+            alloc_array_resize(s->sinks, s->sink_count + 1, sizeof(sink));
         s->sinks[s->sink_count] = sink;
         *ret = &s->sinks[s->sink_count++];
     }

@@ -19,7 +19,7 @@ static struct auth_provider *add_provider(struct auth_provider **all,
             return NULL;
         }
     }
-    *all = alloc_resize(*all, (*count + 1) * sizeof(**all));
+    *all = alloc_array_resize(*all, *count + 1, sizeof(**all));
     (*all)[*count] =
         (struct auth_provider){.mode = mode, .name = texts_string(title)};
     return &(*all)[(*count)++];
@@ -127,7 +127,8 @@ int settings_auth_add_role(struct auth_provider *p,
                 why, RC_EXISTS, "role '%s' is defined twice", p->roles[i].name);
         }
     }
-    p->roles = alloc_resize(p->roles, (p->role_count + 1) * sizeof(*p->roles));
+    p->roles =
+        alloc_array_resize(p->roles, p->role_count + 1, sizeof(*p->roles));
     p->roles[p->role_count] = (struct auth_role){.name = texts_string(title)};
     *ret = &p->roles[p->role_count++];
     settings_value_begin(&settings_titled_role, *ret);

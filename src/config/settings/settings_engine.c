@@ -39,7 +39,7 @@ int settings_engine_add(struct settings *s,
                        ENGINE_SETTINGS_COUNT_MAX);
     }
     settings_value_begin(&settings_titled_engine, &e);
-    s->engines = alloc_resize(s->engines, (s->engine_count + 1) * sizeof(e));
+    s->engines = alloc_array_resize(s->engines, s->engine_count + 1, sizeof(e));
     s->engines[s->engine_count] = e;
     *ret = &s->engines[s->engine_count++];
     return 0;

@@ -285,7 +285,8 @@ static bool add_stack(struct stack_run *run, char *name, struct stack s)
 {
     struct change *c = run->change;
 
-    run->stacks = alloc_resize(run->stacks, (run->stack_count + 1) * sizeof(s));
+    run->stacks =
+        alloc_array_resize(run->stacks, run->stack_count + 1, sizeof(s));
     s.name = name;
     s.members.cap = STACK_LIST_BYTES_MAX;
     run->stacks[run->stack_count++] = s;

@@ -330,7 +330,7 @@ static bool read_section(struct template *t,
         return template_fail(
             t, object, "%s: repeated or not an object", section_names[section]);
     }
-    list->items = alloc_raw(most * sizeof(*list->items));
+    list->items = alloc_array(most, sizeof(*list->items));
     list->text = object;
     while (json_walk_next(&m)) {
         if (!bytes_starts_with(bytes_text(m.name), bytes_text(TEMPLATE_LOOP))) {

@@ -153,7 +153,7 @@ void kafka_fetch_read(const struct engine_frame *frame)
         return;
     }
     if (partition >= read_count) {
-        reads = alloc_resize(reads, (partition + 1) * sizeof(*reads));
+        reads = alloc_array_resize(reads, partition + 1, sizeof(*reads));
         while (read_count <= partition) {
             reads[read_count++].active = false;
         }

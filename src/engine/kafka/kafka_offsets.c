@@ -63,7 +63,7 @@ void kafka_offsets_update(struct kafka_topic_lookup *lookup,
     free(leaders);
     leaders = lookup->leaders;
     lookup->leaders = NULL;
-    requests = alloc_resize(requests, lookup->count * sizeof(*requests));
+    requests = alloc_array_resize(requests, lookup->count, sizeof(*requests));
     for (; count < lookup->count; count++) {
         requests[count] = (struct request){0};
     }
@@ -267,8 +267,8 @@ static bool is_requested(uint32_t partition)
 
 static void start_job(uint32_t first)
 {
-    struct offsets_job *job =
-        alloc_raw(sizeof(*job) + (count - first) * sizeof(*job->queries));
+    struct offsets_job *job = alloc_raw(
+        alloc_size(sizeof(*job), count - first, sizeof(*job->queries)));
 
     *job = (struct offsets_job){.leader = leaders[first],
                                 .handle = handle,

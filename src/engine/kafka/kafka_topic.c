@@ -58,7 +58,7 @@ static rd_kafka_resp_err_t take_leaders(struct kafka_topic_lookup *lookup,
                                : RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE;
     }
     lookup->count = (uint32_t)topic->partition_cnt;
-    lookup->leaders = alloc_raw(lookup->count * sizeof(*lookup->leaders));
+    lookup->leaders = alloc_array(lookup->count, sizeof(*lookup->leaders));
     for (uint32_t i = 0; i < lookup->count; i++) {
         lookup->leaders[i] = KAFKA_TOPIC_NO_LEADER;
     }

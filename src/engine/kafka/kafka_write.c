@@ -36,7 +36,7 @@ struct kafka_write_item {
 static void link_keys(struct kafka_write *write)
 {
     uint32_t slots = 2 * write->request.count + 1;
-    AUTO_FREE uint32_t *latest = alloc_zero(slots * sizeof(*latest));
+    AUTO_FREE uint32_t *latest = alloc_array_zero(slots, sizeof(*latest));
 
     /* An open hash table of indexes plus one. */
     for (uint32_t i = 0; i < write->request.count; i++) {
@@ -73,8 +73,8 @@ struct kafka_write *kafka_write_new(const struct engine_frame *frame)
     write->serial = frame->serial;
     write->until_ms = engine_program_now_ms() + request->timeout_ms - margin_ms;
     write->waiting = request->count;
-    write->items = alloc_zero(request->count * sizeof(*write->items));
-    write->results = alloc_zero(request->count * sizeof(*write->results));
+    write->items = alloc_array_zero(request->count, sizeof(*write->items));
+    write->results = alloc_array_zero(request->count, sizeof(*write->results));
     rest = request->records;
     for (uint32_t i = 0; i < request->count; i++) {
         write->items[i].write = write;

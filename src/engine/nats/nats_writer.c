@@ -86,7 +86,7 @@ static void start_item(struct item *item)
 
     if (d->target_count < w->partition_count) {
         d->targets =
-            alloc_resize(d->targets, w->partition_count * sizeof(void *));
+            alloc_array_resize(d->targets, w->partition_count, sizeof(void *));
         while (d->target_count < w->partition_count) {
             d->targets[d->target_count++] = NULL;
         }
@@ -200,7 +200,7 @@ static struct write *write_new(const struct engine_write *write)
     w->bytes = size + write->records.len;
     w->retry_ms = UINT64_MAX;
     w->count = write->count;
-    w->results = alloc_zero(w->count * sizeof(*w->results));
+    w->results = alloc_array_zero(w->count, sizeof(*w->results));
     for (size_t i = 0; i < w->count; i++) {
         check(engine_record_take(&rest, &w->items[i].publish.record));
         w->items[i].publish.on_done = on_done;

@@ -42,8 +42,8 @@ struct postgres_job *postgres_job_new(const struct engine_frame *frame)
     job->serial = frame->serial;
     job->deadline_ms = engine_program_now_ms() + job->write.timeout_ms -
                        smaller(job->write.timeout_ms / 10, MARGIN_MS_MAX);
-    job->items = alloc_zero(count * sizeof(*job->items));
-    job->results = alloc_zero(count * sizeof(*job->results));
+    job->items = alloc_array_zero(count, sizeof(*job->items));
+    job->results = alloc_array_zero(count, sizeof(*job->results));
     job->bytes = sizeof(*job) + frame->body.len +
                  count * (sizeof(*job->items) + sizeof(*job->results));
     rest = job->write.records;

@@ -120,7 +120,7 @@ static int compare_places(const void *left, const void *right, void *entries)
 /* The statement does not see its own rows, so it gets each `unique` once. */
 static void route(struct postgres_entry *entries, size_t count, uint32_t parts)
 {
-    AUTO_FREE size_t *places = alloc_raw(count * sizeof(*places));
+    AUTO_FREE size_t *places = alloc_array(count, sizeof(*places));
     size_t n = 0;
 
     for (size_t i = 0; i < count; i++) {

@@ -76,8 +76,8 @@ struct postgres_login *postgres_login_start(
     const struct engine_settings *settings, struct why *why)
 {
     size_t count = settings->servers.count;
-    struct postgres_login *login =
-        alloc_zero(sizeof(*login) + count * sizeof(login->attempts[0]));
+    struct postgres_login *login = alloc_zero(
+        alloc_size(sizeof(*login), count, sizeof(login->attempts[0])));
     int rc =
         count > 0 ? 0 : why_set(why, RC_MALFORMED, "engine.servers is empty");
 

@@ -107,7 +107,7 @@ struct curl_slist *backend_fields_list(struct bytes lines)
     while (bytes_split(&rest, '\n', &line)) {
         count++;
     }
-    list = alloc_raw(count * sizeof(*list) + lines.len + 1);
+    list = alloc_raw(alloc_size(lines.len + 1, count, sizeof(*list)));
     text = (char *)(list + count);
     for (size_t i = 0; i < count; i++) {
         (void)bytes_split(&lines, '\n', &line);

@@ -59,8 +59,8 @@ static struct backend_pool_socket *socket_at(struct backend_pools *all, int fd)
 
     if ((size_t)fd >= count) {
         all->socket_count = 2 * (size_t)fd + 1;
-        all->sockets = alloc_resize(all->sockets,
-                                    all->socket_count * sizeof(*all->sockets));
+        all->sockets = alloc_array_resize(
+            all->sockets, all->socket_count, sizeof(*all->sockets));
         memset(all->sockets + count,
                0,
                (all->socket_count - count) * sizeof(*all->sockets));

@@ -34,7 +34,7 @@ static void prune(const struct cluster_members *m,
                   const struct membership *members)
 {
     const struct gossip_member *at;
-    uint64_t *nodes = alloc_raw(MEMBERSHIP_TABLE_MAX * sizeof(nodes[0]));
+    uint64_t *nodes = alloc_array(MEMBERSHIP_TABLE_MAX, sizeof(nodes[0]));
     size_t count = 0;
 
     for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
@@ -338,7 +338,7 @@ void cluster_members_measure(struct cluster_members *m, const struct hub *hub)
     while (membership_at(members, count) != NULL) {
         count++;
     }
-    lags = alloc_raw(count * sizeof(lags[0]));
+    lags = alloc_array(count, sizeof(lags[0]));
     for (size_t i = 0; i < count; i++) {
         lags[i] = measure(m, hub, membership_at(members, i));
     }

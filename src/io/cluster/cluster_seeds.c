@@ -88,7 +88,7 @@ void cluster_seeds_begin(struct cluster_seeds *s,
                          size_t count)
 {
     s->loop = loop;
-    s->list = alloc_zero((count + 1) * sizeof(*s->list));
+    s->list = alloc_array_zero(count + 1, sizeof(*s->list));
     s->count = count;
     for (size_t i = 0; i < count; i++) {
         s->list[i].all = s;

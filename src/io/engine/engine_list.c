@@ -16,7 +16,7 @@ struct engine_list *engine_list_new(const struct engine_settings *engines,
                                     size_t count)
 {
     struct engine_list *list =
-        alloc_zero(sizeof(*list) + count * sizeof(list->items[0]));
+        alloc_zero(alloc_size(sizeof(*list), count, sizeof(list->items[0])));
 
     for (; list->count < count; list->count++) {
         list->items[list->count] = engine_settings_copy(&engines[list->count]);

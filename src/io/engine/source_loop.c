@@ -150,8 +150,8 @@ static bool tick_cell(struct source_loop *loop)
 static void follow(struct source_loop *loop, struct plan *plan)
 {
     const struct config_snapshot *config = plan->config;
-    struct source_feed **feeds =
-        alloc_zero((config->source_count + 1) * sizeof(struct source_feed *));
+    struct source_feed **feeds = alloc_array_zero(config->source_count + 1,
+                                                  sizeof(struct source_feed *));
 
     for (size_t i = 0; i < loop->feed_count; i++) {
         carry_over(loop->feeds[i], config, feeds);
@@ -177,7 +177,7 @@ static void follow(struct source_loop *loop, struct plan *plan)
 static void write_board(struct source_loop *loop)
 {
     struct source_board_row *rows =
-        alloc_zero((loop->feed_count + 1) * sizeof(*rows));
+        alloc_array_zero(loop->feed_count + 1, sizeof(*rows));
     struct source_end ends[SOURCE_RULES_TAKEN_MAX];
     size_t count = 0;
 

@@ -29,7 +29,7 @@ int log_mend_run(struct log *log,
 {
     const struct erasure_table *erasures = log_scrubber_erasures(scrubber);
     struct peer_events rest = m->events;
-    struct bytes *records = alloc_raw((rest.count + 1) * sizeof(*records));
+    struct bytes *records = alloc_array(rest.count + 1, sizeof(*records));
     size_t count = 0;
     bool erased = false;
     int repaired;

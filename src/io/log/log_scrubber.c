@@ -86,7 +86,7 @@ static void add_patterns(struct log_sinks *s, const struct config_sink *sink)
         if (!apis_has_history(s->config,
                               channel_name_namespace(&patterns[n]))) {
             s->items =
-                alloc_resize(s->items, (s->count + 1) * sizeof(*s->items));
+                alloc_array_resize(s->items, s->count + 1, sizeof(*s->items));
             s->items[s->count++] = (struct log_sink){sink, patterns[n], NULL};
         }
     }
@@ -364,7 +364,7 @@ int log_scrubber_configure(struct log_scrubber *s,
     size_t count;
     AUTO_FREE struct bytes *names =
         apis_shortened(s->sinks.config, config, &count);
-    AUTO_FREE uint64_t *before = alloc_raw((2 * count + 1) * sizeof(*before));
+    AUTO_FREE uint64_t *before = alloc_array(2 * count + 1, sizeof(*before));
     uint64_t *after = before + count;
     size_t total;
     AUTO_FREE struct log_window *all = config_snapshot_windows(config, &total);

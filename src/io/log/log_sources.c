@@ -22,8 +22,8 @@ void log_sources_configure(struct log *log,
     for (size_t i = 0; i < config->source_count; i++) {
         const struct source_rules *source = config->sources[i]->source;
 
-        origins =
-            alloc_resize(origins, (count + source->count) * sizeof(origins[0]));
+        origins = alloc_array_resize(
+            origins, count + source->count, sizeof(origins[0]));
         for (size_t p = 0; p < source->count; p++) {
             if (source->partitions[p].taken) {
                 origins[count++] = source->partitions[p].origin;
@@ -33,7 +33,7 @@ void log_sources_configure(struct log *log,
     /* A retired partition gives no values. Served sources come first. */
     while (count < SOURCE_RULES_TAKEN_MAX &&
            bytes_take_u64(&undeclared, &origin)) {
-        origins = alloc_resize(origins, (count + 1) * sizeof(origins[0]));
+        origins = alloc_array_resize(origins, count + 1, sizeof(origins[0]));
         origins[count++] = origin;
     }
     log_partition_set(log, origins, count);

@@ -71,8 +71,8 @@ void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count)
     wake = m->waiting_count == 0;
     if (m->waiting_count + count > m->waiting_capacity) {
         m->waiting_capacity = (m->waiting_count + count) * 2;
-        m->waiting = alloc_resize(m->waiting,
-                                  m->waiting_capacity * sizeof(m->waiting[0]));
+        m->waiting = alloc_array_resize(
+            m->waiting, m->waiting_capacity, sizeof(m->waiting[0]));
     }
     memcpy(m->waiting + m->waiting_count, mail, count * sizeof(*mail));
     m->waiting_count += count;

@@ -170,7 +170,7 @@ static void update(struct server_limits *l, const struct capacity_entry *e)
     }
     if (capacity_warns(e) || e->refused > 0) {
         l->limits =
-            alloc_resize(l->limits, (l->count + 1) * sizeof(*l->limits));
+            alloc_array_resize(l->limits, l->count + 1, sizeof(*l->limits));
         l->limits[l->count++] = (struct server_limit){.entry = *e};
     }
 }

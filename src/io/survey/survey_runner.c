@@ -142,7 +142,7 @@ static struct survey_job *start_job(struct survey_runner *r,
     }
     job->task_count = topic->per_node ? 1 : r->options.shard_count;
     job->tasks_out = job->task_count;
-    job->tasks = alloc_zero(job->task_count * sizeof(*job->tasks));
+    job->tasks = alloc_array_zero(job->task_count, sizeof(*job->tasks));
     for (size_t i = 0; i < job->task_count; i++) {
         struct survey_task *task = &job->tasks[i];
 
@@ -208,7 +208,7 @@ void survey_runner_call(struct survey_runner *r, struct call *call)
 /* False: a part is too large or malformed. */
 static bool merge_tasks(const struct survey_job *job, struct buffer *out)
 {
-    struct bytes *parts = alloc_zero(job->task_count * sizeof(*parts));
+    struct bytes *parts = alloc_array_zero(job->task_count, sizeof(*parts));
     size_t count = 0;
     bool good = true;
 

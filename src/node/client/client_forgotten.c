@@ -29,7 +29,7 @@ void client_forgotten_note(struct client_forgotten *f,
     size_t oldest = 0;
 
     if (f->sets == NULL) {
-        f->sets = alloc_zero(SET_COUNT * sizeof(*f->sets));
+        f->sets = alloc_array_zero(SET_COUNT, sizeof(*f->sets));
     }
     set = &f->sets[user % SET_COUNT];
     for (size_t i = 0; i < WAYS; i++) {

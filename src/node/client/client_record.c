@@ -49,8 +49,8 @@ static struct client_ring *ring_of(struct shard *shard,
     struct client_ring *ring = &records_of(shard)->rings[kind];
 
     if (ring->slots == NULL) {
-        ring->slots =
-            alloc_raw(CLIENT_RECORD_COUNT_MAX * sizeof(struct client_record *));
+        ring->slots = alloc_array(CLIENT_RECORD_COUNT_MAX,
+                                  sizeof(struct client_record *));
     }
     return ring;
 }
@@ -215,7 +215,7 @@ static void add_refusal(const struct client *c, const struct client_record *r)
     hash = hash_seeded(r->channel, hash_seeded(r->user, hash));
     hash = hash_seeded(r->message, hash);
     if (ring->recent == NULL) {
-        ring->recent = alloc_zero(RECENT_COUNT * sizeof(*ring->recent));
+        ring->recent = alloc_array_zero(RECENT_COUNT, sizeof(*ring->recent));
     }
     recent = &ring->recent[hash % RECENT_COUNT];
     old = ring_at(ring, *recent);

@@ -33,9 +33,10 @@ static void grow(struct client_table *t)
     if (t->slot_count == t->capacity) {
         t->capacity = t->capacity * 2 + SLOTS_PER_STEP;
         check(t->capacity > t->slot_count);
-        t->slots = alloc_resize(t->slots, t->capacity * sizeof(t->slots[0]));
+        t->slots =
+            alloc_array_resize(t->slots, t->capacity, sizeof(t->slots[0]));
         free(t->free_ids);
-        t->free_ids = alloc_raw(t->capacity * sizeof(t->free_ids[0]));
+        t->free_ids = alloc_array(t->capacity, sizeof(t->free_ids[0]));
     }
     t->slot_count += SLOTS_PER_STEP;
     for (uint32_t i = 1; i <= SLOTS_PER_STEP; i++) {

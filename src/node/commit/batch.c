@@ -14,8 +14,8 @@
 
 struct batch *batch_new(struct intake *intake, uint32_t shard_count)
 {
-    struct batch *batch =
-        alloc_zero(sizeof(*batch) + shard_count * sizeof(batch->answers[0]));
+    struct batch *batch = alloc_zero(
+        alloc_size(sizeof(*batch), shard_count, sizeof(batch->answers[0])));
 
     check(shard_count > 0);
     atomic_init(&batch->refs, 1);
@@ -141,8 +141,8 @@ void batch_add_event(struct batch *batch, struct event *event)
 {
     if (batch->event_count == batch->event_capacity) {
         batch->event_capacity = batch->event_capacity * 2 + 16;
-        batch->events = alloc_resize(
-            batch->events, batch->event_capacity * sizeof(batch->events[0]));
+        batch->events = alloc_array_resize(
+            batch->events, batch->event_capacity, sizeof(batch->events[0]));
     }
     batch->events[batch->event_count++] = event;
     batch->record_bytes += record_bytes_of(event);

@@ -219,7 +219,7 @@ static void gather(struct commit_turn *turn)
     {
         count += list_entry(node, struct batch, node)->event_count;
     }
-    turn->events = alloc_raw(count * sizeof(struct event *));
+    turn->events = alloc_array(count, sizeof(struct event *));
     list_each(node, &turn->foreign)
     {
         add_events(turn, list_entry(node, struct batch, node));

@@ -441,7 +441,7 @@ size_t visibility_to_move(const struct visibility *f,
     if (first == NULL) {
         return 0;
     }
-    events = alloc_raw((f->unsafe_events + 1) * sizeof(struct event *));
+    events = alloc_array(f->unsafe_events + 1, sizeof(struct event *));
     for (struct list *node = &first->node; node != &f->pending;
          node = node->next) {
         const struct batch *b = list_entry(node, struct batch, node);

@@ -22,8 +22,8 @@ void engine_call_add(struct call *call, const struct engine_record *record)
 
 static struct engine_write_result *new_results(const struct call *call)
 {
-    return alloc_zero((call->record_count + 1) *
-                      sizeof(struct engine_write_result));
+    return alloc_array_zero(call->record_count + 1,
+                            sizeof(struct engine_write_result));
 }
 
 struct engine_write_result *engine_call_results(const struct call *call,

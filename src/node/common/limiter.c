@@ -125,7 +125,7 @@ size_t limiter_spend(struct limiter *l,
     check(count <= LIMITER_COSTS_MAX);
     guard_lock(&l->guard);
     if (l->slots == NULL) {
-        l->slots = alloc_zero(LIMITER_SLOTS * sizeof(l->slots[0]));
+        l->slots = alloc_array_zero(LIMITER_SLOTS, sizeof(l->slots[0]));
     }
     for (; n < count; n++) {
         slots[n] = slot_of(l, costs[n].whose, began_ns(now_ns, &costs[n]));

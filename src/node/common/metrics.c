@@ -204,7 +204,7 @@ void metrics_labeled(struct buffer *out,
 struct metrics_api *metrics_api_new(size_t shard_count)
 {
     struct metrics_api *m =
-        alloc_zero(sizeof(*m) + shard_count * sizeof(m->shards[0]));
+        alloc_zero(alloc_size(sizeof(*m), shard_count, sizeof(m->shards[0])));
 
     atomic_init(&m->refs, 1);
     m->count = shard_count;

@@ -159,7 +159,7 @@ struct bytes *apis_shortened(const struct config_snapshot *now,
     size_t count;
     AUTO_FREE struct log_window *windows =
         config_snapshot_windows(next, &count);
-    struct bytes *names = alloc_raw((count + 1) * sizeof(*names));
+    struct bytes *names = alloc_array(count + 1, sizeof(*names));
 
     *ret_count = 0;
     for (size_t i = 0; i < count; i++) {

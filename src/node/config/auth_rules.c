@@ -143,7 +143,7 @@ struct auth_account *auth_rules_add_account(struct auth_accounts *all)
         return NULL;
     }
     all->items =
-        alloc_resize(all->items, (all->count + 1) * sizeof(all->items[0]));
+        alloc_array_resize(all->items, all->count + 1, sizeof(all->items[0]));
     all->items[all->count] = (struct auth_account){0};
     return &all->items[all->count++];
 }

@@ -39,7 +39,7 @@ struct cell_list cell_list_read(struct registry *r, uint64_t wall_ms)
 
         if (decode(key, value, &cell)) {
             list.cells =
-                alloc_resize(list.cells, (list.count + 1) * sizeof(cell));
+                alloc_array_resize(list.cells, list.count + 1, sizeof(cell));
             list.cells[list.count++] = cell;
             newest_ms = larger(newest_ms, cell.time_ms);
         }

@@ -26,7 +26,7 @@ struct log_window *config_snapshot_windows(const struct config_snapshot *s,
     for (size_t i = 0; i < s->api_count; i++) {
         count += s->apis[i].namespaces->count;
     }
-    ret = alloc_raw(count * sizeof(*ret));
+    ret = alloc_array(count, sizeof(*ret));
     *ret_count = 0;
     for (size_t i = 0; i < s->api_count; i++) {
         for (size_t k = 0; k < s->apis[i].namespaces->count; k++) {

@@ -43,7 +43,7 @@ void namespace_table_add(struct namespace_table *t,
     size_t at = t->count++;
 
     if ((at & (at - 1)) == 0) { /* 0, or a power of two */
-        t->items = alloc_resize(t->items, (2 * at + 1) * sizeof(void *));
+        t->items = alloc_array_resize(t->items, 2 * at + 1, sizeof(void *));
     }
     for (; at > 0 && bytes_compare(t->items[at - 1]->window.name_space,
                                    rules->window.name_space) > 0;

@@ -168,7 +168,7 @@ int sink_loop_check(const struct config_snapshot *config,
     if (!describe(config, sink, &first)) {
         return 0;
     }
-    all = alloc_raw((config->sink_count + 1) * sizeof(*all));
+    all = alloc_array(config->sink_count + 1, sizeof(*all));
     all[count++] = first;
     for (size_t i = 0; i < config->sink_count; i++) {
         const struct config_sink *other = config->sinks[i];

@@ -138,12 +138,12 @@ static void add(struct source_history_list *l,
     h.name_space = texts_string(name_space);
     h.channel = texts_string(channel);
     h.count = count;
-    h.origins = alloc_raw(count * sizeof(h.origins[0]));
+    h.origins = alloc_array(count, sizeof(h.origins[0]));
     value.len -= rest.len + sizeof(count);
     for (uint32_t i = 0; i < count; i++) {
         h.origins[i] = origin_of(value, i);
     }
-    l->items = alloc_resize(l->items, (l->count + 1) * sizeof(h));
+    l->items = alloc_array_resize(l->items, l->count + 1, sizeof(h));
     l->items[l->count++] = h;
 }
 

@@ -48,7 +48,7 @@ int source_rules_new(struct bytes name_space,
     size_t count =
         options->partitions > 0 ? options->partitions : SOURCE_RULES_TAKEN_MAX;
     struct source_rules *s =
-        alloc_zero(sizeof(*s) + count * sizeof(s->partitions[0]));
+        alloc_zero(alloc_size(sizeof(*s), count, sizeof(s->partitions[0])));
     int rc = source_channel_check(options->channel, name_space, why);
 
     s->options = *options;

@@ -205,7 +205,7 @@ bool confirm_sent(const struct delivery *note)
     if (count == 0) {
         return false;
     }
-    p = alloc_zero(sizeof(*p) + count * sizeof(p->events[0]));
+    p = alloc_zero(alloc_size(sizeof(*p), count, sizeof(p->events[0])));
     p->subscription = s;
     p->delay_ms = delay_ms;
     for (uint32_t i = note->last; p->count < count; i -= note->step) {

@@ -41,8 +41,8 @@ uint32_t delivery_suffix(struct delivery_arena *a,
 
     if (a->suffix_count == a->suffix_capacity) {
         a->suffix_capacity = a->suffix_capacity * 2 + 64;
-        a->suffixes = alloc_resize(a->suffixes,
-                                   a->suffix_capacity * sizeof(a->suffixes[0]));
+        a->suffixes = alloc_array_resize(
+            a->suffixes, a->suffix_capacity, sizeof(a->suffixes[0]));
     }
     suffix = &a->suffixes[a->suffix_count];
     *suffix = (struct delivery_suffix){.offset = (uint32_t)a->text.len};
@@ -65,7 +65,7 @@ static inline __attribute__((always_inline)) void add_note(
 
     if (a->count == a->capacity) {
         a->capacity = a->capacity * 2 + 256;
-        a->list = alloc_resize(a->list, a->capacity * sizeof(a->list[0]));
+        a->list = alloc_array_resize(a->list, a->capacity, sizeof(a->list[0]));
     }
     a->list[a->count++] = (struct delivery){
         .subscription = subscription, .last = suffix, .count = 1};

@@ -123,7 +123,7 @@ void reader_trace_gap(struct subscription *s, const struct answer_gap *gap)
         join_oldest_gaps(d);
     } else {
         d->gaps =
-            alloc_resize(d->gaps, (d->gap_count + 1U) * sizeof(d->gaps[0]));
+            alloc_array_resize(d->gaps, d->gap_count + 1U, sizeof(d->gaps[0]));
     }
     d->gaps[d->gap_count++] =
         (struct gap){.from = vector_compact(&gap->from.at),

@@ -91,12 +91,12 @@ static void grow(struct topic *topic)
 {
     topic->capacity_bits++;
     if (topic->links == &topic->only) {
-        topic->links = alloc_raw(capacity_of(topic) * sizeof(topic->links[0]));
+        topic->links = alloc_array(capacity_of(topic), sizeof(topic->links[0]));
         topic->links[0] = topic->only;
         topic->filter_name = 0;
     } else {
-        topic->links = alloc_resize(
-            topic->links, capacity_of(topic) * sizeof(topic->links[0]));
+        topic->links = alloc_array_resize(
+            topic->links, capacity_of(topic), sizeof(topic->links[0]));
     }
 }
 

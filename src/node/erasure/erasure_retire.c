@@ -67,7 +67,7 @@ static int move_some(struct erasure_retire *r, struct why *why)
     struct archive *a = registry_archive_of(r->registry)->items;
     CLEANUP(buffer_done) struct buffer items = {.cap = SIZE_MAX / 4};
     AUTO_FREE const struct erasure_entry **entries =
-        alloc_raw((r->table->entries.count + 1) * sizeof(void *));
+        alloc_array(r->table->entries.count + 1, sizeof(void *));
     struct retire_choice c = {.edition = r->edition, .entries = entries};
     size_t count = 0;
     int rc;

@@ -139,7 +139,7 @@ static void add_entry(struct erasure_table *t,
     e->bytes = ERASURE_ENTRY_BYTES + value.len;
     prefix = erasure_prefix(&e->erasure);
     names = e->erasure.names;
-    e->links = alloc_raw((1 + names.len / sizeof(name)) * sizeof(*e->links));
+    e->links = alloc_array(1 + names.len / sizeof(name), sizeof(*e->links));
     link_row(t, e, prefix, names.len == 0);
     while (vector_take_entry(&names, &name)) {
         link_row(t, e, bytes_of(&name, sizeof(name)), true);

@@ -55,7 +55,7 @@ void floor_list_read(struct floor_list *list, struct registry *r)
     buffer_init(&list->names, SIZE_MAX / 4);
     registry_copy(r, FLOOR_PREFIX, &list->names);
     /* A readable floor has at least four numbers of eight bytes. */
-    list->items = alloc_raw((list->names.len / 32 + 1) * sizeof(floor));
+    list->items = alloc_array(list->names.len / 32 + 1, sizeof(floor));
     for (struct bytes b = buffer_view(&list->names); take(&b, &key, &floor);) {
         list->items[list->count++] = floor;
     }

@@ -18,7 +18,7 @@ static struct handler_outcome *add(struct handler_outcome_ring *ring,
     struct handler_outcome *r;
 
     if (ring->records == NULL) {
-        ring->records = alloc_raw(capacity * sizeof(*r));
+        ring->records = alloc_array(capacity, sizeof(*r));
     }
     r = &ring->records[ring->added % capacity];
     if (ring->added++ >= capacity) {

@@ -64,8 +64,8 @@ struct log_page_record *log_page_add(struct log_page *page,
 
     if (page->count == page->capacity) {
         page->capacity = page->capacity * 2 + 64;
-        page->records = alloc_resize(page->records,
-                                     page->capacity * sizeof(page->records[0]));
+        page->records = alloc_array_resize(
+            page->records, page->capacity, sizeof(page->records[0]));
     }
     added = &page->records[page->count++];
     *added = (struct log_page_record){.place = record->place,

@@ -100,8 +100,8 @@ void replay_share_take(struct shard *shard, const struct log_page *read)
           read->covered_place < smaller(share->from, page->until_place)));
     share->end = share->from - 1;
     share->records = read->records;
-    share->events = alloc_zero((read->count + 1) * sizeof(share->events[0]));
-    share->bits = alloc_raw((read->count + 1) * sizeof(share->bits[0]));
+    share->events = alloc_array_zero(read->count + 1, sizeof(share->events[0]));
+    share->bits = alloc_array(read->count + 1, sizeof(share->bits[0]));
     vector_copy(&share->passed, &page->begin);
     while (!share->cut && share->count < read->count) {
         const struct log_page_record *r = &read->records[share->count];

@@ -181,7 +181,7 @@ struct scope *scope_get(struct map *table,
     if (total == 0) {
         return NULL;
     }
-    key = alloc_raw((words + 2 * total) * sizeof(key[0]));
+    key = alloc_array(words + 2 * total, sizeof(key[0]));
     key[0] = nodes;
     key[1] = list_origins(spans, pattern_count, false, key + words);
     words += key[1];

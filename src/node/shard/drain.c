@@ -51,8 +51,8 @@ static void plan(struct shard *shard, struct moment now, uint64_t over_ms)
 
     drain_free(shard->drain);
     shard->drain = drain;
-    drain->ids = alloc_zero((client_table_count(&shard->clients) + 1) *
-                            sizeof(drain->ids[0]));
+    drain->ids = alloc_array_zero(client_table_count(&shard->clients) + 1,
+                                  sizeof(drain->ids[0]));
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 

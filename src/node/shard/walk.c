@@ -104,8 +104,8 @@ void walk_add(struct shard *shard, struct batch *const *list, size_t count)
 
     if (walk->count + count > walk->capacity) {
         walk->capacity = walk->count + count + 16;
-        walk->batches = alloc_resize(walk->batches,
-                                     walk->capacity * sizeof(walk->batches[0]));
+        walk->batches = alloc_array_resize(
+            walk->batches, walk->capacity, sizeof(walk->batches[0]));
     }
     for (size_t i = 0; i < count; i++) {
         walk->batches[walk->count++] = batch_ref(list[i]);

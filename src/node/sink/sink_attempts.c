@@ -49,8 +49,8 @@ const char *sink_attempts_result_name(enum sink_result result)
 static void keep(struct sink_attempts_ring *ring, struct sink_attempt *a)
 {
     if (ring->items == NULL) {
-        ring->items = (struct sink_attempt **)alloc_zero(
-            SINK_ATTEMPTS_MAX * sizeof(struct sink_attempt *));
+        ring->items = (struct sink_attempt **)alloc_array_zero(
+            SINK_ATTEMPTS_MAX, sizeof(struct sink_attempt *));
     }
     while (ring->count == SINK_ATTEMPTS_MAX ||
            (ring->count > 0 &&
@@ -66,7 +66,7 @@ struct sink_attempt *sink_attempts_add(struct sink_attempts *all,
                                        size_t count)
 {
     struct sink_attempt *a =
-        alloc_zero(sizeof(*a) + count * sizeof(a->events[0]));
+        alloc_zero(alloc_size(sizeof(*a), count, sizeof(a->events[0])));
     char reason[CALL_FAILURE_BYTES_MAX];
 
     a->number = ++all->added;

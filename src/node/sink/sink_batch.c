@@ -38,8 +38,8 @@ void sink_batch_done(struct sink_batches *all)
 
 static struct sink_batch *new_batch(struct list *list, size_t capacity)
 {
-    struct sink_batch *b =
-        alloc_zero(sizeof(*b) + capacity * sizeof(struct sink_item *));
+    struct sink_batch *b = alloc_zero(
+        alloc_size(sizeof(*b), capacity, sizeof(struct sink_item *)));
 
     heap_node_init(&b->turn);
     list_push_back(list, &b->node);

@@ -50,7 +50,8 @@ static void add_name(struct sink_copies_held *held, struct vector_entry name)
             return;
         }
     }
-    held->names = alloc_resize(held->names, (held->count + 1) * sizeof(name));
+    held->names =
+        alloc_array_resize(held->names, held->count + 1, sizeof(name));
     held->names[held->count++] = name;
 }
 

@@ -17,8 +17,8 @@ void sink_decisions_add(struct sink_decisions *d,
                         enum sink_decision decision)
 {
     if (d->added < SINK_DECISIONS_MAX && (d->added & (d->added - 1)) == 0) {
-        d->ring =
-            alloc_resize(d->ring, larger(2 * d->added, 1) * sizeof(*d->ring));
+        d->ring = alloc_array_resize(
+            d->ring, larger(2 * d->added, 1), sizeof(*d->ring));
     }
     d->ring[d->added++ % SINK_DECISIONS_MAX] =
         hash_of((struct vector_entry){event->origin, event->sequence}) +

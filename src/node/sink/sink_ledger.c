@@ -205,7 +205,8 @@ static void remove_parked(struct sink_ledger *l, size_t i)
 static void add_parked(struct sink_ledger *l, struct vector_entry e)
 {
     if (l->parked == NULL) {
-        l->parked = alloc_zero(SINK_LEDGER_PARKED_MAX * sizeof(l->parked[0]));
+        l->parked =
+            alloc_array_zero(SINK_LEDGER_PARKED_MAX, sizeof(l->parked[0]));
     }
     if (l->parked_count == SINK_LEDGER_PARKED_MAX) {
         include_event(&l->since, l->parked[0]);

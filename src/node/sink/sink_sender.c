@@ -338,7 +338,7 @@ static void send_events(struct sink_sender *s,
 static void send_batch(struct sink_sender *s, struct sink_batch *b)
 {
     AUTO_FREE const struct event **events =
-        alloc_zero(b->count * sizeof(const struct event *));
+        alloc_array_zero(b->count, sizeof(const struct event *));
 
     for (size_t i = 0; i < b->count; i++) {
         sink_call_name(s, b->items[i]);

@@ -45,7 +45,7 @@ struct survey_list *survey_list_new(const struct survey_list_kind *kind,
     list->kind = kind;
     list->after = json_value_inside(json_value_find(question, "after"));
     list->limit = smaller(limit, SURVEY_LIST_LIMIT_MAX);
-    list->items = alloc_zero(2 * list->limit * sizeof(*list->items));
+    list->items = alloc_array_zero(2 * list->limit, sizeof(*list->items));
     buffer_init(&list->last, SURVEY_PART_BYTES_MAX);
     return list;
 }

@@ -42,7 +42,7 @@ void survey_tally_add(struct survey_tally *t,
 {
     size_t at = t->count++;
 
-    t->nodes = alloc_resize(t->nodes, t->count * sizeof(*t->nodes));
+    t->nodes = alloc_array_resize(t->nodes, t->count, sizeof(*t->nodes));
     for (; at > 0 && t->nodes[at - 1].node > node; at--) {
         t->nodes[at] = t->nodes[at - 1];
     }
@@ -109,7 +109,7 @@ bool survey_tally_write(struct survey_tally *t,
                         struct bytes question,
                         struct buffer *out)
 {
-    struct bytes *parts = alloc_zero((t->count + 1) * sizeof(*parts));
+    struct bytes *parts = alloc_array_zero(t->count + 1, sizeof(*parts));
     AUTO_FREE char *needs =
         json_value_string(json_value_find(question, "needs"));
     size_t count = 0;

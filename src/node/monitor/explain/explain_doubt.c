@@ -102,8 +102,8 @@ void explain_doubt_merge(const struct bytes *arrays,
                          size_t count,
                          struct buffer *out)
 {
-    AUTO_FREE struct bytes *nodes = alloc_raw(GONE_MAX * sizeof(*nodes));
-    AUTO_FREE struct bytes *items = alloc_raw(GONE_MAX * sizeof(*items));
+    AUTO_FREE struct bytes *nodes = alloc_array(GONE_MAX, sizeof(*nodes));
+    AUTO_FREE struct bytes *items = alloc_array(GONE_MAX, sizeof(*items));
     size_t kept = 0;
 
     for (size_t i = 0; i < count; i++) {

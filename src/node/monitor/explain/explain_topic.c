@@ -411,7 +411,8 @@ static void merge(struct bytes question,
                   size_t count,
                   struct buffer *out)
 {
-    AUTO_FREE struct bytes *values = alloc_zero((count + 1) * sizeof(*values));
+    AUTO_FREE struct bytes *values =
+        alloc_array_zero(count + 1, sizeof(*values));
 
     if (is_search(question)) {
         survey_list_merge(&explain_search_kind, question, parts, count, out);

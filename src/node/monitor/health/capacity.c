@@ -110,7 +110,7 @@ void capacity_add(struct capacity_list *list, const struct capacity_entry *e)
     at = find_rival(list, e);
     if (at == NULL) {
         list->entries =
-            alloc_resize(list->entries, (list->count + 1) * sizeof(*e));
+            alloc_array_resize(list->entries, list->count + 1, sizeof(*e));
         at = &list->entries[list->count++];
     } else if (!is_fuller(e, at)) {
         return;

@@ -76,7 +76,7 @@ void sink_fate_merge(const struct bytes *arrays,
                      size_t count,
                      struct buffer *out)
 {
-    AUTO_FREE struct merged *all = alloc_zero(MERGED_MAX * sizeof(*all));
+    AUTO_FREE struct merged *all = alloc_array_zero(MERGED_MAX, sizeof(*all));
     size_t known = 0;
 
     for (size_t i = 0; i < count; i++) {
