@@ -86,7 +86,7 @@ void event_make_blank(struct event *event, enum event_blank blank)
     size_t key_bytes = event->key.len > 0 ? 1 + event->key.len : 0;
 
     if (event->blank == EVENT_NOT_BLANK && !event->gone) {
-        event->blank = (uint8_t)blank;
+        event->blank = blank;
         event->removed_bytes = (uint32_t)(event->content.len + key_bytes);
         event->key_digest = event_key_digest(event->channel, event->key);
         event->content.len = 0;

@@ -53,7 +53,7 @@ uint64_t event_origin_new(uint64_t random);
 
 /* A blank event has lost its content and its key. It keeps its identifier,
  * channel and time, so chains, cursors and windows stay as they were. */
-enum event_blank {
+enum event_blank : uint8_t {
     EVENT_NOT_BLANK,
     EVENT_BLANK_EXPIRED,
     EVENT_BLANK_ERASED,
@@ -74,11 +74,11 @@ struct event {
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
     uint64_t key_digest;  /* in place of `key`: blank, or in a sink */
-    uint8_t blank;        /* enum event_blank */
-    bool gone;            /* see event_gone_of() */
-    bool duplicate;       /* not delivered: see commit_take() */
-    bool end;             /* the last event of its channel's stream */
-    uint8_t data[];       /* what the three views point into */
+    enum event_blank blank;
+    bool gone;      /* see event_gone_of() */
+    bool duplicate; /* not delivered: see commit_take() */
+    bool end;       /* the last event of its channel's stream */
+    uint8_t data[]; /* what the three views point into */
 };
 
 /* A new event with one reference, which is the caller's. What it is given is

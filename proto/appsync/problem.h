@@ -33,7 +33,7 @@
 /* The setting of PROBLEM_LIMIT_USER_QUOTA, which has another status. */
 #define PROBLEM_USER_QUOTA_SETTING "the namespace's user_limit.bytes_per_day"
 
-enum problem {
+enum [[nodiscard]] problem{
     PROBLEM_NONE,
     PROBLEM_UNAUTHORIZED,      /* key missing, wrong, expired, foreign */
     PROBLEM_NAMESPACE_UNKNOWN, /* Unauthorized, without a message */

@@ -29,18 +29,18 @@ struct archive_file_options {
 };
 
 /* RC_IO, RC_NO_SPACE, or RC_UNSUPPORTED for a newer format. */
-int archive_file_open(const struct archive_file_options *options,
-                      struct archive **ret,
-                      struct why *why);
+[[nodiscard]] int archive_file_open(const struct archive_file_options *options,
+                                    struct archive **ret,
+                                    struct why *why);
 void archive_file_close(struct archive *a); /* accepts NULL */
 
 /* Append a page of items from `*at` on, and advance that. RC_IO. */
-int archive_file_export(struct archive *a,
-                        struct archive_position *at,
-                        struct buffer *items,
-                        struct why *why);
+[[nodiscard]] int archive_file_export(struct archive *a,
+                                      struct archive_position *at,
+                                      struct buffer *items,
+                                      struct why *why);
 
 /* Read every page, and compare the index and the sums with the items. RC_IO. */
-int archive_file_verify(struct archive *a, struct why *why);
+[[nodiscard]] int archive_file_verify(struct archive *a, struct why *why);
 
 #endif

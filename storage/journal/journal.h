@@ -80,14 +80,16 @@ void journal_done(struct journal *j);
 
 /* Create the file with `bytes` of zeros, a multiple of the block size, and sync
  * it. The caller syncs the directory. After an error there is no file. */
-int journal_create(struct journal *j, const char *path, size_t bytes);
+[[nodiscard]] int journal_create(struct journal *j,
+                                 const char *path,
+                                 size_t bytes);
 
 /* Close the file and remove it. */
 void journal_remove(struct journal *j, const char *path);
 
 /* Overwrite the file with zeros and sync it. The journal has no records. After
  * an error it takes no entries until it is created again. */
-int journal_wipe(struct journal *j);
+[[nodiscard]] int journal_wipe(struct journal *j);
 
 /* Forget all records, and write the next entry at the start of the file. */
 void journal_restart(struct journal *j, struct journal_start start);
@@ -105,12 +107,12 @@ uint8_t *journal_add(struct journal *j, size_t len);
 /* Write the entry and sync it; then readers see its records. After an error
  * they do not, and the journal takes no entries until it is created again. With
  * EIO the entry may be on disk; with a full disk it is not. */
-int journal_write(struct journal *j);
+[[nodiscard]] int journal_write(struct journal *j);
 
 /* Recovery. */
 
 /* Read the file into memory. The journal has no records yet. */
-int journal_load(struct journal *j, const char *path);
+[[nodiscard]] int journal_load(struct journal *j, const char *path);
 
 struct journal_recovery {
     struct journal_start start;

@@ -94,15 +94,15 @@ struct log_options {
  * RC_UNSUPPORTED  a format version from the future; nothing was changed
  * RC_MALFORMED    bytes_max is below LOG_BYTES_MIN
  * RC_NO_SPACE, RC_IO */
-int log_open(struct log **ret,
-             const struct log_options *options,
-             struct why *why);
+[[nodiscard]] int log_open(struct log **ret,
+                           const struct log_options *options,
+                           struct why *why);
 
 /* A node may detach a read-only log and overwrite the pages that it reads
  * (log_readers.h). RC_IO: that has happened, so recent results of log_stat()
  * may be wrong. Functions that return errors check this themselves, but may
  * first pass wrong records to a visitor, or crash in LMDB. */
-int log_error_detached(const struct log *log, struct why *why);
+[[nodiscard]] int log_error_detached(const struct log *log, struct why *why);
 
 /* The sentence for it, with the directory. */
 #define LOG_DETACHED_FORMAT                                                \
@@ -113,7 +113,7 @@ int log_error_detached(const struct log *log, struct why *why);
 /* After the last append: move the journal's events to LMDB and remove it, so
  * that earlier releases can open the log. log_close() does so too, but cannot
  * report a failure. RC_NO_SPACE, RC_IO: the events stay in the journal. */
-int log_finish(struct log *log, struct why *why);
+[[nodiscard]] int log_finish(struct log *log, struct why *why);
 
 /* No other thread may be in a call, nor come. Accepts NULL. Events that LMDB
  * cannot take now stay in the journal for the next start. */
@@ -145,13 +145,15 @@ struct log_stat {
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */
 
 /* Read the manifest that is on disk. Any thread. */
-int log_manifest_read(struct log *log, struct manifest *ret, struct why *why);
+[[nodiscard]] int log_manifest_read(struct log *log,
+                                    struct manifest *ret,
+                                    struct why *why);
 
 /* Store this manifest now, with each later transaction, and by
  * log_visible_save(). It is borrowed. Errors as log_append(). */
-int log_manifest_attach(struct log *log,
-                        const struct manifest *manifest,
-                        struct why *why);
+[[nodiscard]] int log_manifest_attach(struct log *log,
+                                      const struct manifest *manifest,
+                                      struct why *why);
 
 /* Which places belong to which channel. It lives as long as the log; callers
  * only read it. Any thread. */
@@ -167,10 +169,10 @@ struct index *log_index(struct log *log);
 /* Append events, all or none, and set the place of each. They must be in
  * order for their origin. RC_TOO_LARGE: a record or the batch is over its
  * limit, nothing was written. */
-int log_append(struct log *log,
-               struct event *const *events,
-               size_t count,
-               struct why *why);
+[[nodiscard]] int log_append(struct log *log,
+                             struct event *const *events,
+                             size_t count,
+                             struct why *why);
 
 /* Allocate the room for that call. False: it would probably be refused. */
 bool log_append_prepare(struct log *log,
@@ -185,9 +187,9 @@ bool log_sent_eagerly(const struct log *log);
 bool log_holders(struct log *log, struct vector *ret);
 
 /* Store the mark for these peers, each with sequence 1. None removes it. */
-int log_set_holders(struct log *log,
-                    const struct vector *holders,
-                    struct why *why);
+[[nodiscard]] int log_set_holders(struct log *log,
+                                  const struct vector *holders,
+                                  struct why *why);
 
 /* Whether events wait in the journal, so that a change other than an append
  * would cost an additional transaction. */
@@ -197,21 +199,23 @@ bool log_append_waits(const struct log *log);
  * in one transaction. They are in the log at their places, and the newest of
  * their origins. An event that its origin has continued without is deleted
  * instead, becomes a fork (log_break.h), and gets the place 0. */
-int log_move(struct log *log,
-             struct event *const *events,
-             size_t count,
-             struct why *why);
+[[nodiscard]] int log_move(struct log *log,
+                           struct event *const *events,
+                           size_t count,
+                           struct why *why);
 
 /* Have `origin` up to `sequence` without its events, which are no longer to be
  * had from anyone: they count as gone. Its earlier events stay readable. */
-int log_append_skip(struct log *log,
-                    uint64_t origin,
-                    uint64_t sequence,
-                    struct why *why);
+[[nodiscard]] int log_append_skip(struct log *log,
+                                  uint64_t origin,
+                                  uint64_t sequence,
+                                  struct why *why);
 
 /* Record a fork (log_break.h): a peer has events in the range, but the origin's
  * next event in this log follows the start of the range. */
-int log_append_fork(struct log *log, const struct hole *range, struct why *why);
+[[nodiscard]] int log_append_fork(struct log *log,
+                                  const struct hole *range,
+                                  struct why *why);
 
 /* Trim: up to `count_max` events go, as long as the log is over a budget, or
  * they are older than `older_than_ms` (Unix time, as log_window.h has it; 0: no
@@ -221,10 +225,10 @@ int log_append_fork(struct log *log, const struct hole *range, struct why *why);
  * else the oldest of all. Returns how many went (>= 0), or an error. A small
  * step: call it again while it returns `count_max`. Once over the budget,
  * trimming goes on to 1/64 below it, so that not every commit trims. */
-int log_trim(struct log *log,
-             uint64_t older_than_ms,
-             size_t count_max,
-             struct why *why);
+[[nodiscard]] int log_trim(struct log *log,
+                           uint64_t older_than_ms,
+                           size_t count_max,
+                           struct why *why);
 
 /* From now on, log_trim() also drops the expired events up to `place` while the
  * log has room; 0: it does not. */
@@ -248,11 +252,11 @@ struct log_nodes {
  * in the log any more, and that are not of `nodes` or this one. What is
  * forgotten is below the floor of all vectors from then on: should a peer have
  * such events yet, they are not taken. Returns how many (>= 0), or an error. */
-int log_prune(struct log *log,
-              const struct log_nodes *nodes,
-              size_t kept,
-              uint64_t before_ms,
-              struct why *why);
+[[nodiscard]] int log_prune(struct log *log,
+                            const struct log_nodes *nodes,
+                            size_t kept,
+                            uint64_t before_ms,
+                            struct why *why);
 
 /* Up to when (Unix time) events must leave the log so that no more than `kept`
  * origins are known once it is pruned again; 0: none must. */
@@ -280,56 +284,56 @@ typedef bool log_visit(uint64_t place,
 /* Visit records from the first place >= `from` on, in order, until the visitor
  * has enough or the next one would exceed `bytes_max` (at most
  * LOG_PAGE_BYTES_MAX; the first is always visited). */
-int log_read(struct log *log,
-             uint64_t from,
-             size_t bytes_max,
-             log_visit *visit,
-             void *context,
-             struct why *why);
+[[nodiscard]] int log_read(struct log *log,
+                           uint64_t from,
+                           size_t bytes_max,
+                           log_visit *visit,
+                           void *context,
+                           struct why *why);
 
 /* The same backwards: from the last place <= `from` on, newest first. */
-int log_read_back(struct log *log,
-                  uint64_t from,
-                  size_t bytes_max,
-                  log_visit *visit,
-                  void *context,
-                  struct why *why);
+[[nodiscard]] int log_read_back(struct log *log,
+                                uint64_t from,
+                                size_t bytes_max,
+                                log_visit *visit,
+                                void *context,
+                                struct why *why);
 
 /* Call log_read() page after page, until the visitor has enough or the log
  * ends. Each page has a transaction of its own. */
-int log_read_all(struct log *log,
-                 uint64_t from,
-                 log_visit *visit,
-                 void *context,
-                 struct why *why);
+[[nodiscard]] int log_read_all(struct log *log,
+                               uint64_t from,
+                               log_visit *visit,
+                               void *context,
+                               struct why *why);
 
 /* Visit the records at `places` that are still there, in that order, until the
  * visitor has enough; `count` keeps it short. */
-int log_read_places(struct log *log,
-                    const uint64_t *places,
-                    size_t count,
-                    log_visit *visit,
-                    void *context,
-                    struct why *why);
+[[nodiscard]] int log_read_places(struct log *log,
+                                  const uint64_t *places,
+                                  size_t count,
+                                  log_visit *visit,
+                                  void *context,
+                                  struct why *why);
 
 /* Find the event of `channel` that has the idempotency key `key` and is in the
  * log or in log_retries.h; the oldest, should there be several. RC_NOT_FOUND
  * also when its record is corrupt: it is lost, and may be published again.
  * RC_IO: not known. Any thread. */
-int log_find_key(struct log *log,
-                 struct bytes channel,
-                 struct bytes key,
-                 uint64_t *ret_origin,
-                 uint64_t *ret_sequence,
-                 struct why *why);
+[[nodiscard]] int log_find_key(struct log *log,
+                               struct bytes channel,
+                               struct bytes key,
+                               uint64_t *ret_origin,
+                               uint64_t *ret_sequence,
+                               struct why *why);
 
 /* The same by event_key_digest(), and only in the log. */
-int log_find_digest(struct log *log,
-                    struct bytes channel,
-                    uint64_t digest,
-                    uint64_t *ret_origin,
-                    uint64_t *ret_sequence,
-                    struct why *why);
+[[nodiscard]] int log_find_digest(struct log *log,
+                                  struct bytes channel,
+                                  uint64_t digest,
+                                  uint64_t *ret_origin,
+                                  uint64_t *ret_sequence,
+                                  struct why *why);
 
 /* Whether the event at `place` is hidden from a reader, as duplicates_hidden()
  * says (storage/index/duplicates.h); and whether any event may be. Any thread,

@@ -9,6 +9,8 @@
 
 /* Read a few megabytes of the marked blocks that are complete, and end at or
  * before `last_place`. RC_IO. */
-int log_erased_index(struct log *log, uint64_t last_place, struct why *why);
+[[nodiscard]] int log_erased_index(struct log *log,
+                                   uint64_t last_place,
+                                   struct why *why);
 
 #endif

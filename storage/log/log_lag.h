@@ -23,10 +23,10 @@ struct log_lag {
  * list, because it will never ask for it.
  *
  * Any thread. RC_IO: `lag` is zeroed. */
-int log_lag_update(struct log *log,
-                   const struct vector *due,
-                   const struct vector *have,
-                   struct log_lag *lag,
-                   struct why *why);
+[[nodiscard]] int log_lag_update(struct log *log,
+                                 const struct vector *due,
+                                 const struct vector *have,
+                                 struct log_lag *lag,
+                                 struct why *why);
 
 #endif

@@ -158,15 +158,16 @@ void log_loss_peer_skip(struct log *log,
  * stored low water includes `skip`, unless that is NULL or a break. Errors are
  * LMDB's. */
 void log_loss_store_load(struct log *log, struct MDB_txn *txn);
-int log_loss_store_save(struct log *log,
-                        struct MDB_txn *txn,
-                        const struct vector_entry *skip);
+[[nodiscard]] int log_loss_store_save(struct log *log,
+                                      struct MDB_txn *txn,
+                                      const struct vector_entry *skip);
 
 /* Save only what log_loss_forgotten() and log_loss_values() return. */
-int log_loss_store_forgotten(struct log *log, struct MDB_txn *txn);
+[[nodiscard]] int log_loss_store_forgotten(struct log *log,
+                                           struct MDB_txn *txn);
 
 /* Stand-ins have replaced events that the stored record does not list. */
-int log_loss_store_outdate(struct log *log, struct MDB_txn *txn);
+[[nodiscard]] int log_loss_store_outdate(struct log *log, struct MDB_txn *txn);
 
 /* A transaction with log_meta_save() has committed. If it had no room for the
  * record, the record shrinks to its namespaces, so that later transactions need

@@ -32,6 +32,7 @@ void log_placeholder_note(struct log *log,
 
 /* For log_append_skip(): store the skip and its placeholders in one
  * transaction. Returns 0 or LMDB's error. */
-int log_placeholder_store(struct log *log, const struct vector_entry *skip);
+[[nodiscard]] int log_placeholder_store(struct log *log,
+                                        const struct vector_entry *skip);
 
 #endif

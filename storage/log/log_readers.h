@@ -23,7 +23,9 @@ uint64_t log_readers_oldest(struct log *log);
  * `on_detach` of the log's options. This replaces log->env; the handles of the
  * databases and the transaction IDs stay valid. After an error, the readers are
  * still attached and the log works as before. */
-int log_readers_detach(struct log *log, const char *reason, struct why *why);
+[[nodiscard]] int log_readers_detach(struct log *log,
+                                     const char *reason,
+                                     struct why *why);
 
 /* Replace LMDB's environment, which frees its page buffers. The readers stay
  * attached. RC_AGAIN: the new one cannot be opened, as when no descriptor is
@@ -31,7 +33,7 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why);
  *
  * The old one is closed first only if two cannot exist together. A failure
  * after that leaves no environment, so the process reports it and exits. */
-int log_readers_reopen(struct log *log, struct why *why);
+[[nodiscard]] int log_readers_reopen(struct log *log, struct why *why);
 
 /* Before each trim: release the pages of readers that were killed. */
 void log_readers_clear_dead(struct log *log);

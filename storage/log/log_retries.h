@@ -30,11 +30,11 @@ void log_retries_keep(struct log *log,
                       const struct record *record);
 
 /* As log_find_key(). Any thread. */
-int log_retries_find(struct log *log,
-                     struct bytes channel,
-                     uint64_t digest,
-                     struct vector_entry *ret,
-                     struct why *why);
+[[nodiscard]] int log_retries_find(struct log *log,
+                                   struct bytes channel,
+                                   uint64_t digest,
+                                   struct vector_entry *ret,
+                                   struct why *why);
 
 /* How many keys were given up early since the last call. `ret_error` is the
  * errno for the last of them, or 0 for a full bucket. Only the log thread. */

@@ -34,25 +34,25 @@ uint64_t log_seek_covered(struct log *log, const struct vector *before);
 /* Of each origin the highest sequence at or before `place`, or up to where its
  * events are gone. That includes a break (log_break.h) right after `place`.
  * RC_IO. */
-int log_seek_vector_at(struct log *log,
-                       uint64_t place,
-                       struct vector *ret,
-                       struct why *why);
+[[nodiscard]] int log_seek_vector_at(struct log *log,
+                                     uint64_t place,
+                                     struct vector *ret,
+                                     struct why *why);
 
 /* The same without what is gone, so it covers no record behind `place`, even in
  * the base (storage/upkeep/log_latest.h). */
-int log_seek_passed(struct log *log,
-                    uint64_t place,
-                    struct vector *ret,
-                    struct why *why);
+[[nodiscard]] int log_seek_passed(struct log *log,
+                                  uint64_t place,
+                                  struct vector *ret,
+                                  struct why *why);
 
 /* Lower each partition in `at` to just before its first event whose time is
  * `ms` or later, or is unknown, and that the log did not take before `ms`. A
  * partition of which that leaves nothing is taken out. RC_IO. */
-int log_seek_since(struct log *log,
-                   uint64_t ms,
-                   struct vector *at,
-                   struct why *why);
+[[nodiscard]] int log_seek_since(struct log *log,
+                                 uint64_t ms,
+                                 struct vector *at,
+                                 struct why *why);
 
 /* Of each origin the highest sequence that the log ever held, whether its event
  * is there or not. This node's own origin is always listed. */
@@ -68,10 +68,10 @@ uint64_t log_seek_last(struct log *log, uint64_t origin);
 /* A copy of the origin's last event in the log, with one reference. Its
  * sequence is below log_seek_last() if a skip followed it. RC_NOT_FOUND: there
  * is none, or it is trimmed, evicted, blank or damaged. RC_IO. */
-int log_seek_last_event(struct log *log,
-                        uint64_t origin,
-                        struct event **ret,
-                        struct why *why);
+[[nodiscard]] int log_seek_last_event(struct log *log,
+                                      uint64_t origin,
+                                      struct event **ret,
+                                      struct why *why);
 
 /* Of each origin, up to where its events may have left the log: all of them, or
  * those of `channel` or of a prefix, unless that has len 0. Ask after a read

@@ -28,7 +28,7 @@
 
 /* Open the database if it exists; `flags` may be MDB_CREATE. `*ret` is 0 if it
  * is absent. */
-int log_split_open(MDB_txn *txn, unsigned flags, MDB_dbi *ret);
+[[nodiscard]] int log_split_open(MDB_txn *txn, unsigned flags, MDB_dbi *ret);
 
 /* The environment keeps that handle, and splits values while it has one. No
  * other thread may be in a transaction when the handle is set. */
@@ -36,14 +36,17 @@ void log_split_set_handle(MDB_env *env, MDB_dbi parts);
 MDB_dbi log_split_handle(MDB_env *env);
 
 /* Join a record's parts. If some are missing, it fails its checksum. */
-int log_split_get(MDB_txn *txn, uint64_t place, MDB_val *ret);
+[[nodiscard]] int log_split_get(MDB_txn *txn, uint64_t place, MDB_val *ret);
 
 /* If the record needs parts, store them and make `value` empty. `flags` is 0 or
  * MDB_APPEND. */
-int log_split_put(MDB_txn *txn, uint64_t place, MDB_val *value, unsigned flags);
+[[nodiscard]] int log_split_put(MDB_txn *txn,
+                                uint64_t place,
+                                MDB_val *value,
+                                unsigned flags);
 
 /* Delete the parts of a record, if it has any. */
-int log_split_delete(MDB_txn *txn, uint64_t place);
+[[nodiscard]] int log_split_delete(MDB_txn *txn, uint64_t place);
 
 /* For `meta`. The first extends `value` by any further parts. The second takes
  * at least LOG_SPLIT_BYTES, stores the further parts, and shortens `value` to
@@ -52,9 +55,9 @@ void log_split_get_key(MDB_txn *txn,
                        MDB_dbi dbi,
                        const char *name,
                        MDB_val *value);
-int log_split_put_key(MDB_txn *txn,
-                      MDB_dbi dbi,
-                      const char *name,
-                      MDB_val *value);
+[[nodiscard]] int log_split_put_key(MDB_txn *txn,
+                                    MDB_dbi dbi,
+                                    const char *name,
+                                    MDB_val *value);
 
 #endif

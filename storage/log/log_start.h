@@ -18,21 +18,21 @@ struct log;
  * of the origins that `origins` lists. Ask after its cursor was taken: the
  * answer then includes all that has left below that cursor. Any thread. RC_IO.
  */
-int log_start_find(struct log *log,
-                   struct bytes channel,
-                   uint64_t last_place,
-                   const struct vector *origins,
-                   struct channel_start *ret,
-                   struct why *why);
+[[nodiscard]] int log_start_find(struct log *log,
+                                 struct bytes channel,
+                                 uint64_t last_place,
+                                 const struct vector *origins,
+                                 struct channel_start *ret,
+                                 struct why *why);
 
 /* The place of the channel's last visible event that is no hidden duplicate,
  * retained or not, and whether it has the end mark. The place is 0 if there is
  * none; the mark is then that of its last deleted event, unless that was
  * pending. Any thread. RC_IO. */
-int log_start_newest(struct log *log,
-                     struct bytes channel,
-                     uint64_t *ret_place,
-                     bool *ret_end,
-                     struct why *why);
+[[nodiscard]] int log_start_newest(struct log *log,
+                                   struct bytes channel,
+                                   uint64_t *ret_place,
+                                   bool *ret_end,
+                                   struct why *why);
 
 #endif

@@ -25,7 +25,7 @@ char *log_directory_path(const struct log *log, const char *name);
 
 /* Make the names in the directory `path` survive a power cut. Returns an errno:
  * some file systems cannot. */
-int log_directory_sync(const char *path);
+[[nodiscard]] int log_directory_sync(const char *path);
 
 #define LOG_COMPACT_NAME "data.mdb-new" /* see log_compact.h */
 #define LOG_VIA_NAME "data.mdb-via"
@@ -36,10 +36,14 @@ int log_directory_sync(const char *path);
 
 /* Create it at `path` with all its blocks. Returns an errno. A command passes
  * `data`, the file whose owner gets a new table; an existing one then stays. */
-int log_directory_allocate_table(const char *path, int bytes, const char *data);
+[[nodiscard]] int log_directory_allocate_table(const char *path,
+                                               int bytes,
+                                               const char *data);
 
 /* Returns LMDB's error. The caller closes `*ret`, also after an error. */
-int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret);
+[[nodiscard]] int log_directory_open_env(const char *path,
+                                         unsigned flags,
+                                         MDB_env **ret);
 
 /* Whether the node has detached this read-only log. */
 bool log_directory_is_detached(const struct log *log);
@@ -48,7 +52,7 @@ bool log_directory_is_detached(const struct log *log);
 bool log_directory_lacks_log(const struct log *log);
 
 /* RC_UNSUPPORTED: the installed LMDB has another file format. */
-int log_directory_check_lmdb(struct why *why);
+[[nodiscard]] int log_directory_check_lmdb(struct why *why);
 
 /* Errors (log_error.c). `error` is LMDB's or the system's. */
 
@@ -62,10 +66,12 @@ int log_error_why(const struct log *log,
                   struct why *why);
 
 /* RC_NO_SPACE: the system has refused to map the file. */
-int log_error_map(const struct log *log, int error, struct why *why);
+[[nodiscard]] int log_error_map(const struct log *log,
+                                int error,
+                                struct why *why);
 
 /* RC_IO: log->failed is set. */
-int log_error_before(const struct log *log, struct why *why);
+[[nodiscard]] int log_error_before(const struct log *log, struct why *why);
 
 /* Whether a transaction that failed only lacked room: nothing was written, and
  * the log goes on. */
@@ -73,10 +79,10 @@ bool log_error_is_room(struct log *log, int error);
 
 /* What a transaction that failed comes to, with a sentence: RC_NO_SPACE when it
  * only lacked room; else RC_IO, and the log takes nothing more. */
-int log_error_end(struct log *log,
-                  int error,
-                  const char *doing,
-                  struct why *why);
+[[nodiscard]] int log_error_end(struct log *log,
+                                int error,
+                                const char *doing,
+                                struct why *why);
 
 /* Damaged records (log_corrupt.c). */
 
@@ -105,11 +111,11 @@ bool log_corrupt_between(const struct log *log,
 
 /* Call `step` with a cursor over `events`, in a read transaction that ends with
  * the call; returns what it returns, or LMDB's error. */
-int log_read_events(struct log *log,
-                    int (*step)(struct log *log,
-                                MDB_cursor *cursor,
-                                void *context),
-                    void *context);
+[[nodiscard]] int log_read_events(struct log *log,
+                                  int (*step)(struct log *log,
+                                              MDB_cursor *cursor,
+                                              void *context),
+                                  void *context);
 
 /* Walks forward through LMDB's records and then through the journal's, within a
  * step of log_read_events(). MDB_NOTFOUND: there are no more. */
@@ -122,12 +128,12 @@ struct log_walker {
     bool places_only; /* the caller does not read `value` */
 };
 
-int log_read_first(struct log_walker *w);
-int log_read_next(struct log_walker *w);
+[[nodiscard]] int log_read_first(struct log_walker *w);
+[[nodiscard]] int log_read_next(struct log_walker *w);
 
 /* Decode what LMDB gave, after a look at its length. Errors as record_decode().
  */
-int log_read_record(MDB_val value, struct record *ret);
+[[nodiscard]] int log_read_record(MDB_val value, struct record *ret);
 
 void log_read_close(struct log *log); /* idle transactions end */
 
@@ -135,41 +141,47 @@ void log_read_close(struct log *log); /* idle transactions end */
  * Errors are LMDB's unless a function names others. */
 
 /* Open it and the database `events`; `flags` may be MDB_CREATE. */
-int log_meta_open(MDB_txn *txn,
-                  unsigned flags,
-                  MDB_dbi *ret_meta,
-                  MDB_dbi *ret_events);
+[[nodiscard]] int log_meta_open(MDB_txn *txn,
+                                unsigned flags,
+                                MDB_dbi *ret_meta,
+                                MDB_dbi *ret_events);
 
 /* Read all of it into `log`. RC_CORRUPT, RC_UNSUPPORTED. */
-int log_meta_load(struct log *log, MDB_txn *txn, struct why *why);
+[[nodiscard]] int log_meta_load(struct log *log, MDB_txn *txn, struct why *why);
 
 /* Write that of a new log, or of a migrated one: the current format, this
  * identity, and what log_meta_save() writes. */
-int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin);
+[[nodiscard]] int log_meta_create(struct log *log,
+                                  MDB_txn *txn,
+                                  uint64_t new_origin);
 
 /* Give it another identity, which has reserved nothing. */
-int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin);
+[[nodiscard]] int log_meta_rename(struct log *log,
+                                  MDB_txn *txn,
+                                  uint64_t new_origin);
 
 /* Write the highest place and, of each origin, the highest sequence. */
-int log_meta_save(struct log *log, MDB_txn *txn);
+[[nodiscard]] int log_meta_save(struct log *log, MDB_txn *txn);
 
 /* Write where the base ends (storage/upkeep/log_latest.h). */
-int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end);
+[[nodiscard]] int log_meta_save_base(struct log *log,
+                                     MDB_txn *txn,
+                                     uint64_t end);
 
 /* log_meta_save() with the origins that were pruned, and up to where one is to
  * be skipped; NULL: none is. `ret_engine`: whether the log then has
  * LOG_FORMAT_ENGINE. */
-int log_meta_save_origins(struct log *log,
-                          MDB_txn *txn,
-                          const struct vector_entry *skip,
-                          bool *ret_engine);
+[[nodiscard]] int log_meta_save_origins(struct log *log,
+                                        MDB_txn *txn,
+                                        const struct vector_entry *skip,
+                                        bool *ret_engine);
 
 /* Write the current format. Its base is LOG_FORMAT_ENGINE, or else the plain
  * one. With `journal`, write LOG_FORMAT_JOURNAL around that. */
-int log_meta_save_format(struct log *log,
-                         MDB_txn *txn,
-                         bool engine,
-                         const struct journal_start *journal);
+[[nodiscard]] int log_meta_save_format(struct log *log,
+                                       MDB_txn *txn,
+                                       bool engine,
+                                       const struct journal_start *journal);
 
 /* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
  * number is then that of the format without it. False: damaged. */
@@ -179,17 +191,21 @@ bool log_meta_format(struct log *log,
                      struct journal_start *ret_journal);
 
 /* In LOG_FORMAT_ENGINE: write where the last event of a node is. */
-int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
+[[nodiscard]] int log_meta_save_node_place(struct log *log,
+                                           MDB_txn *txn,
+                                           uint64_t place);
 
 /* Write the mark of log_set_holders(). The holders count only until the next
  * transaction, so each one writes them again. */
-int log_meta_save_eager(struct log *log,
-                        MDB_txn *txn,
-                        bool sent,
-                        const struct vector *holders);
+[[nodiscard]] int log_meta_save_eager(struct log *log,
+                                      MDB_txn *txn,
+                                      bool sent,
+                                      const struct vector *holders);
 
 /* Write what log_reserve() is about. */
-int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
+[[nodiscard]] int log_meta_reserve(struct log *log,
+                                   MDB_txn *txn,
+                                   uint64_t sequence);
 
 /* The value of `shown` (log_meta.c) once `events` are appended. Returns the
  * number of little-endian words. */
@@ -203,23 +219,23 @@ size_t log_meta_encode_shown(struct log *log,
 bool log_meta_decode_shown(struct log *log, struct bytes value);
 
 /* Write that value, unless everything is visible. */
-int log_meta_save_visible(struct log *log,
-                          MDB_txn *txn,
-                          struct event *const *events,
-                          size_t count);
+[[nodiscard]] int log_meta_save_visible(struct log *log,
+                                        MDB_txn *txn,
+                                        struct event *const *events,
+                                        size_t count);
 
 /* Write when this node took what is in the log. */
-int log_meta_save_taken(struct log *log, MDB_txn *txn);
+[[nodiscard]] int log_meta_save_taken(struct log *log, MDB_txn *txn);
 
 /* After the scan (log_migrate.c): bring a log of an older format to the current
  * one, in memory only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence.
  */
-int log_migrate(struct log *log, struct why *why);
+[[nodiscard]] int log_migrate(struct log *log, struct why *why);
 
 /* Starting: read every record once (log_scan.c). RC_IO. */
-int log_scan(struct log *log,
-             const struct log_options *options,
-             struct why *why);
+[[nodiscard]] int log_scan(struct log *log,
+                           const struct log_options *options,
+                           struct why *why);
 
 /* What memory knows of each event (log_table.c). */
 
@@ -252,15 +268,17 @@ void log_find_link(struct log *log);
 
 /* Before `meta` is read: a reader beside a node must see the journal first, or
  * records could move to LMDB unseen. Returns an errno. */
-int log_journal_load(struct log *log);
+[[nodiscard]] int log_journal_load(struct log *log);
 
 /* After `meta` is read: take over the records that LMDB lacks, and the state of
  * their appends. `error` is what log_journal_load() returned. Errors are for an
  * unreadable file, with a sentence. */
-int log_journal_recover(struct log *log, int error, struct why *why);
+[[nodiscard]] int log_journal_recover(struct log *log,
+                                      int error,
+                                      struct why *why);
 
 /* Overwrite all that the file has held, after log_flush(). Returns an errno. */
-int log_journal_wipe(struct log *log);
+[[nodiscard]] int log_journal_wipe(struct log *log);
 
 /* Create the file, unless it exists or that has failed recently; and remove it.
  */
@@ -268,10 +286,10 @@ void log_journal_create(struct log *log);
 void log_journal_remove(struct log *log);
 
 /* Make a batch durable in the journal. MDB_MAP_FULL: it has no room. */
-int log_journal_write(struct log *log,
-                      struct event *const *events,
-                      size_t count,
-                      size_t record_bytes);
+[[nodiscard]] int log_journal_write(struct log *log,
+                                    struct event *const *events,
+                                    size_t count,
+                                    size_t record_bytes);
 
 /* Transactions that write (log_flush.c). Only the log thread; errors are
  * LMDB's. */
@@ -298,45 +316,46 @@ struct log_flush {
 
 /* Store the journal's records and these in one transaction, with the state that
  * goes with them, and then empty the journal. */
-int log_flush(struct log *log, const struct log_flush *f);
+[[nodiscard]] int log_flush(struct log *log, const struct log_flush *f);
 
 /* Write only that state, to a copy that has the records and needs no journal.
  */
-int log_flush_state(struct log *log, MDB_txn *txn);
+[[nodiscard]] int log_flush_state(struct log *log, MDB_txn *txn);
 
 /* log_flush() of the journal alone. It commits even if that is empty. */
-int log_flush_journal(struct log *log);
+[[nodiscard]] int log_flush_journal(struct log *log);
 
 /* Begin any other transaction that writes. It finds all records in LMDB. It
  * saves what is visible, because it may delete a superseded value, whose
  * successor must then not be pending after a crash. */
-int log_flush_begin(struct log *log, MDB_txn **ret_txn);
+[[nodiscard]] int log_flush_begin(struct log *log, MDB_txn **ret_txn);
 
 /* Read the stored manifest, store the attached one, and tell whether that is
  * worth a transaction of its own. */
 void log_meta_manifest(struct log *log, MDB_txn *txn, struct manifest *ret);
-int log_meta_save_manifest(struct log *log, MDB_txn *txn);
+[[nodiscard]] int log_meta_save_manifest(struct log *log, MDB_txn *txn);
 bool log_manifest_is_behind(struct log *log);
 
 /* log_meta_save_origins() in a transaction of its own. */
-int log_flush_origins(struct log *log, const struct vector_entry *skip);
+[[nodiscard]] int log_flush_origins(struct log *log,
+                                    const struct vector_entry *skip);
 
 /* Make the pages that the last transaction has freed available to the next. */
-int log_flush_release_pages(struct log *log);
+[[nodiscard]] int log_flush_release_pages(struct log *log);
 
 /* Split long values from now on (log_split.h). */
-int log_flush_split(struct log *log);
+[[nodiscard]] int log_flush_split(struct log *log);
 
 /* Return to a format without a journal, and remove the file. */
-int log_flush_close(struct log *log);
+[[nodiscard]] int log_flush_close(struct log *log);
 
 /* Appending (log_append.c). */
 
 /* Store events at the end, in one transaction in which they leave their old
  * places. Errors as log_append(). */
-int log_append_moved(struct log *log,
-                     const struct log_flush *f,
-                     struct why *why);
+[[nodiscard]] int log_append_moved(struct log *log,
+                                   const struct log_flush *f,
+                                   struct why *why);
 
 /* They are on disk: give them their places, and let everyone see them. */
 void log_append_settle(struct log *log,
@@ -345,10 +364,10 @@ void log_append_settle(struct log *log,
 
 /* What the caller is told of LMDB's `error` in a transaction that may need
  * `pages` new ones: RC_NO_SPACE, or RC_IO for good. */
-int log_append_failed(struct log *log,
-                      int error,
-                      uint64_t pages,
-                      struct why *why);
+[[nodiscard]] int log_append_failed(struct log *log,
+                                    int error,
+                                    uint64_t pages,
+                                    struct why *why);
 
 /* Events are on disk, and visible when all is: place and vector change at once.
  * Under known_lock. */
@@ -376,11 +395,11 @@ uint64_t log_window_since(const struct log *log,
 
 /* The place of the first record that counts since `ms` or later, or the place
  * behind the last. RC_IO. */
-int log_window_first_since(struct log *log,
-                           uint64_t ms,
-                           uint64_t held_ms,
-                           uint64_t *ret,
-                           struct why *why);
+[[nodiscard]] int log_window_first_since(struct log *log,
+                                         uint64_t ms,
+                                         uint64_t held_ms,
+                                         uint64_t *ret,
+                                         struct why *why);
 
 /* A search for the end of one namespace's old events. */
 struct log_window_late {
@@ -394,9 +413,9 @@ struct log_window_late {
 
 /* A node that catches up stores old events behind newer ones of other
  * namespaces. Raise `late->place` past those, and no further. RC_IO. */
-int log_window_pass_late(struct log *log,
-                         struct log_window_late *late,
-                         struct why *why);
+[[nodiscard]] int log_window_pass_late(struct log *log,
+                                       struct log_window_late *late,
+                                       struct why *why);
 
 /* Whether the event has left its window and no sink is owed it. `state` is what
  * index_state() says of it. */
@@ -413,13 +432,17 @@ bool log_window_may_return(struct log *log,
 /* Note what has gone of which nothing whole says so, after damaged records have
  * left the head, in that transaction; or were made whole there, as a step of
  * log_read_events(). */
-int log_lost_left(struct log *log, MDB_cursor *cursor, uint64_t base_end);
-int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context);
+[[nodiscard]] int log_lost_left(struct log *log,
+                                MDB_cursor *cursor,
+                                uint64_t base_end);
+[[nodiscard]] int log_lost_mended(struct log *log,
+                                  MDB_cursor *cursor,
+                                  void *context);
 
 /* Room on disk (log_grow.c). Only the log thread, but for the last. */
 
 /* Errors as log_error_map(). */
-int log_grow_init(struct log *log, struct why *why);
+[[nodiscard]] int log_grow_init(struct log *log, struct why *why);
 
 /* Map `bytes` of the file; 0: as many as its writer does. Any thread that holds
  * map_lock for writing. LMDB has no map left after a failure and cannot even be

@@ -26,7 +26,7 @@ void log_visible_set(struct log *log, const struct log_visible *visible);
 /* Put it on disk now, unless it is there: what was seen shall be seen after a
  * start, whoever can be asked then. RC_NO_SPACE: not now, which does no harm.
  * RC_IO. Only the log thread. */
-int log_visible_save(struct log *log, struct why *why);
+[[nodiscard]] int log_visible_save(struct log *log, struct why *why);
 
 /* What is visible now; `place` and `vector` are filled in also with `all`. Any
  * thread. */

@@ -27,7 +27,9 @@ struct log_watch {    /* zeroed at first */
 /* Compare the files with those of earlier calls, in the log's thread. A fault
  * counts only if it is still there after a pause, for which the call blocks.
  * RC_IO: the node must exit, and `why` names the file. */
-int log_watch_check(struct log_watch *w, struct log *log, struct why *why);
+[[nodiscard]] int log_watch_check(struct log_watch *w,
+                                  struct log *log,
+                                  struct why *why);
 
 /* Whether the directory's path no longer leads to the log. Nothing may then be
  * opened or removed by name, because it may be other data. For any thread, and

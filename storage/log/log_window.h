@@ -54,7 +54,7 @@ bool log_window_hides(struct log *log);
 
 /* Find the expired events anew, as a start would, and then call
  * log_latest_elect(). Only the log thread. RC_IO. */
-int log_window_revive(struct log *log, struct why *why);
+[[nodiscard]] int log_window_revive(struct log *log, struct why *why);
 
 /* While `paused`, the time that the functions here are given may be far ahead,
  * so no event ages by it. Append nothing meanwhile. Only the log thread, or
@@ -69,11 +69,15 @@ uint64_t log_window_taken_before(struct log *log, uint64_t ms);
  * (Unix time): cheap when nothing does. Only the log thread, or before it runs.
  * RC_IO.
  */
-int log_window_expire(struct log *log, uint64_t now_ms, struct why *why);
+[[nodiscard]] int log_window_expire(struct log *log,
+                                    uint64_t now_ms,
+                                    struct why *why);
 
 /* The same for what is older than `before_ms` in any namespace, except values.
  * It hides the events that log_trim() has yet to delete for their age. */
-int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why);
+[[nodiscard]] int log_window_expire_all(struct log *log,
+                                        uint64_t before_ms,
+                                        struct why *why);
 
 /* These are the namespaces' windows from now on, as if the log had been opened
  * with them: what is on disk is in its window again where that has grown,
@@ -81,11 +85,11 @@ int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why);
  * that is not named has no bounds of its own. A window that is unchanged and in
  * the same order as last time costs one comparison. Only the log thread. RC_IO.
  */
-int log_window_change(struct log *log,
-                      const struct log_window *windows,
-                      size_t count,
-                      uint64_t now_ms,
-                      struct why *why);
+[[nodiscard]] int log_window_change(struct log *log,
+                                    const struct log_window *windows,
+                                    size_t count,
+                                    uint64_t now_ms,
+                                    struct why *why);
 
 /* What expiry must know of peers and sinks. Zeroed, no expired event must keep
  * its content, and none has aged out elsewhere. */
@@ -123,10 +127,10 @@ struct log_missed {
 /* What the reader misses of what index_read() says is lost to it, on disk but
  * expired. What is pending is not missed: it comes yet, at another place. Reads
  * a few records. Any thread. RC_IO. */
-int log_window_missed(struct log *log,
-                      const struct log_reader *reader,
-                      const struct index_lost *lost,
-                      struct log_missed *ret,
-                      struct why *why);
+[[nodiscard]] int log_window_missed(struct log *log,
+                                    const struct log_reader *reader,
+                                    const struct index_lost *lost,
+                                    struct log_missed *ret,
+                                    struct why *why);
 
 #endif

@@ -49,7 +49,7 @@ struct record {
     struct bytes key;    /* len 0: none */
     uint64_t key_digest; /* this and the next two as in struct event */
     uint32_t removed_bytes;
-    uint8_t blank;
+    enum event_blank blank;
     bool gone;          /* what event_gone_of() (base/event/event.h) is about */
     bool end;           /* as in struct event; a blank record keeps it */
     struct bytes whole; /* the record itself */
@@ -96,7 +96,7 @@ void record_encode(const struct event *event, uint8_t *out);
 
 /* RC_CORRUPT: lengths or checksum do not fit. RC_UNSUPPORTED: whole, but of a
  * version or with flags that this weir does not know. */
-int record_decode(struct bytes bytes, struct record *ret);
+[[nodiscard]] int record_decode(struct bytes bytes, struct record *ret);
 
 /* Read only the origin, sequence and predecessor, unchecked. False: the bytes
  * are too short. */

@@ -24,9 +24,11 @@ struct lmdb_file {
  * that it completes without finding damage.
  * EAGAIN   done_max is reached, and the next call continues
  * ENOTSUP  the file has another layout */
-int lmdb_page_wipe_trees(struct lmdb_file *f, size_t txn_id);
+[[nodiscard]] int lmdb_page_wipe_trees(struct lmdb_file *f, size_t txn_id);
 
 /* Zero the bytes in [from, until) of the file, unless they are zero. */
-int lmdb_page_wipe_bytes(struct lmdb_file *f, uint64_t from, uint64_t until);
+[[nodiscard]] int lmdb_page_wipe_bytes(struct lmdb_file *f,
+                                       uint64_t from,
+                                       uint64_t until);
 
 #endif

@@ -26,23 +26,26 @@ struct log_build {
 };
 
 /* The caller calls log_build_done() also after an error. */
-int log_build_begin(struct log_build *b, const char *path, struct why *why);
+[[nodiscard]] int log_build_begin(struct log_build *b,
+                                  const char *path,
+                                  struct why *why);
 
 /* RC_CORRUPT: the part is malformed. */
-int log_build_add(struct log_build *b,
-                  enum log_part kind,
-                  struct bytes part,
-                  struct why *why);
+[[nodiscard]] int log_build_add(struct log_build *b,
+                                enum log_part kind,
+                                struct bytes part,
+                                struct why *why);
 
 /* Commit what `step` writes. It returns LMDB's errors, and is repeated with a
  * larger map after MDB_MAP_FULL. */
 struct MDB_txn;
-int log_build_change(struct log_build *b,
-                     int (*step)(struct MDB_txn *txn, void *context),
-                     void *context,
-                     struct why *why);
+[[nodiscard]] int log_build_change(struct log_build *b,
+                                   int (*step)(struct MDB_txn *txn,
+                                               void *context),
+                                   void *context,
+                                   struct why *why);
 
-int log_build_sync(struct log_build *b, struct why *why);
+[[nodiscard]] int log_build_sync(struct log_build *b, struct why *why);
 void log_build_done(struct log_build *b); /* accepts a zeroed one */
 
 #endif

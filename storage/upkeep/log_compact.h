@@ -31,6 +31,6 @@ struct log_compact {
 /* No error loses data. RC_BUSY: a node or a command has the log open.
  * RC_UNSUPPORTED: `via` is in memory, or data.mdb is the operator's own link.
  * RC_NO_SPACE, RC_NOT_FOUND, RC_CORRUPT, RC_DENIED, RC_IO. */
-int log_compact(struct log_compact *job, struct why *why);
+[[nodiscard]] int log_compact(struct log_compact *job, struct why *why);
 
 #endif

@@ -43,11 +43,15 @@ struct log_copy {
  * RC_NO_SPACE: the destination is full; or it has taken half of the free space
  * on the log's volume, and the log may need the rest. Other errors are those of
  * log_open(), log_build.h and `write`. */
-int log_copy(struct log *log, struct log_copy *copy, struct why *why);
+[[nodiscard]] int log_copy(struct log *log,
+                           struct log_copy *copy,
+                           struct why *why);
 
 /* Make a copy another node than the one it was made of, which may still run, or
  * may have taken events since that others know: `origin` is new. What the log
  * holds stays as it is, events of that other node. Before the log is used. */
-int log_copy_rename(struct log *log, uint64_t origin, struct why *why);
+[[nodiscard]] int log_copy_rename(struct log *log,
+                                  uint64_t origin,
+                                  struct why *why);
 
 #endif

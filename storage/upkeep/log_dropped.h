@@ -10,11 +10,11 @@
 /* Whether the reader may lack dropped events of its channel, which has nothing
  * to deliver up to `place`. Returns 1 if so, and raises `to` to cover them; 0;
  * or RC_IO. */
-int log_dropped_missed(struct log *log,
-                       const struct log_reader *reader,
-                       uint64_t place,
-                       struct vector *to,
-                       struct why *why);
+[[nodiscard]] int log_dropped_missed(struct log *log,
+                                     const struct log_reader *reader,
+                                     uint64_t place,
+                                     struct vector *to,
+                                     struct why *why);
 
 /* The stand-ins of one origin around a place, for events that this log never
  * had: an engine deleted them unread (EVENT_GONE_UNREAD), or a peer dropped

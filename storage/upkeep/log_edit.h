@@ -75,34 +75,36 @@ struct log_edit {
 };
 
 /* Returns the edit's count. Errors as log_append(). */
-int log_edit(struct log *log,
-             const struct log_edit_pass *pass,
-             struct why *why);
+[[nodiscard]] int log_edit(struct log *log,
+                           const struct log_edit_pass *pass,
+                           struct why *why);
 
 /* log_edit() with one action for places that the log holds. Returns how many of
  * them are done; on a full disk, those are only the first few. */
-int log_edit_places(struct log *log,
-                    enum log_edit_action action,
-                    const uint64_t *places,
-                    size_t count,
-                    struct why *why);
+[[nodiscard]] int log_edit_places(struct log *log,
+                                  enum log_edit_action action,
+                                  const uint64_t *places,
+                                  size_t count,
+                                  struct why *why);
 
 /* The rest is for `choose`, and returns LMDB's errors. */
 
 /* The cursor is at `place`. A damaged `record` has no channel and no origin. */
-int log_edit_record(struct log_edit *edit,
-                    enum log_edit_action action,
-                    uint64_t place,
-                    const struct record *record);
+[[nodiscard]] int log_edit_record(struct log_edit *edit,
+                                  enum log_edit_action action,
+                                  uint64_t place,
+                                  const struct record *record);
 
 /* Evicted records stay until this writes a stand-in over them, or deletes them
  * if `stand_in` is NULL. */
-int log_edit_replace(struct log_edit *edit,
-                     uint64_t place,
-                     const struct record *stand_in);
+[[nodiscard]] int log_edit_replace(struct log_edit *edit,
+                                   uint64_t place,
+                                   const struct record *stand_in);
 
 /* Write the records in [from, until) again, on fewer pages. LMDB itself joins
  * two pages only when they are a quarter full. */
-int log_edit_pack(struct log_edit *edit, uint64_t from, uint64_t until);
+[[nodiscard]] int log_edit_pack(struct log_edit *edit,
+                                uint64_t from,
+                                uint64_t until);
 
 #endif

@@ -83,7 +83,7 @@ bool log_evict_spares(struct log *log,
                       const struct record *record);
 
 /* Walk and delete. Errors are LMDB's. */
-int log_evict(struct log_edit *edit, struct log_evict *e);
+[[nodiscard]] int log_evict(struct log_edit *edit, struct log_evict *e);
 
 /* That was committed: let marks and the index know. */
 void log_evict_settle(struct log *log, const struct log_evict *e);

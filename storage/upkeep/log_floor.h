@@ -61,11 +61,11 @@ struct log_floor_ends log_floor_find_ends(struct log *log,
  * with `changed` when the list has changed, before the windows grow. Call it
  * without now and then, as a node that catches up gets older events. Only the
  * log thread, or before it runs. RC_IO. */
-int log_floor_apply(struct log *log,
-                    struct log_floor_state *state,
-                    const struct log_floor *floors,
-                    size_t count,
-                    bool changed,
-                    struct why *why);
+[[nodiscard]] int log_floor_apply(struct log *log,
+                                  struct log_floor_state *state,
+                                  const struct log_floor *floors,
+                                  size_t count,
+                                  bool changed,
+                                  struct why *why);
 
 #endif

@@ -52,23 +52,23 @@
 
 /* After log_window_change(): find the values of the namespaces that are
  * unready, which reads their records. RC_IO. */
-int log_latest_elect(struct log *log, struct why *why);
+[[nodiscard]] int log_latest_elect(struct log *log, struct why *why);
 
 /* After log_window_expire(): take expired values out of the quota, and
  * removals that every member has. RC_IO. */
-int log_latest_expire(struct log *log, struct why *why);
+[[nodiscard]] int log_latest_expire(struct log *log, struct why *why);
 
 /* One step of the sweep, whose length follows the number of records that were
  * added to the base or superseded there since the last. Returns how many it has
  * deleted, or an error as log_trim(). */
-int log_latest_sweep(struct log *log, struct why *why);
+[[nodiscard]] int log_latest_sweep(struct log *log, struct why *why);
 
 /* Rewrite the records in [from, until) where their pages are mostly empty, for
  * the sweep. Errors as log_trim(). */
-int log_latest_pack(struct log *log,
-                    uint64_t from,
-                    uint64_t until,
-                    struct why *why);
+[[nodiscard]] int log_latest_pack(struct log *log,
+                                  uint64_t from,
+                                  uint64_t until,
+                                  struct why *why);
 
 /* How many of the records that log_trim() has counted have joined the base
  * instead of leaving, since the last call. */
@@ -89,10 +89,10 @@ enum log_latest_need log_latest_review(struct log *log,
 /* Delete damaged records of the base that are superseded, or that an earlier
  * call found at least `keep_ms` before `now_ms` (monotonic, above 0). Returns
  * how many, or an error as log_trim(). */
-int log_latest_give_up(struct log *log,
-                       uint64_t now_ms,
-                       uint64_t keep_ms,
-                       struct why *why);
+[[nodiscard]] int log_latest_give_up(struct log *log,
+                                     uint64_t now_ms,
+                                     uint64_t keep_ms,
+                                     struct why *why);
 
 /* For any thread. */
 

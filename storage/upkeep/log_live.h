@@ -26,13 +26,15 @@ struct log *log_live_release(struct log_live *l);
 /* log_read_events() with a step that only copies bytes, because it may see
  * overwritten pages and be ended at any read (log_trap.h). RC_AGAIN: the node
  * has detached the reader, so discard what the step has copied. */
-int log_live_try(struct log_live *l,
-                 int (*step)(struct log *, MDB_cursor *, void *context),
-                 void *context,
-                 struct why *why);
+[[nodiscard]] int log_live_try(struct log_live *l,
+                               int (*step)(struct log *,
+                                           MDB_cursor *,
+                                           void *context),
+                               void *context,
+                               struct why *why);
 
 /* Read the next part, without the journal's records. */
-int log_live_read(struct log_live *l, struct why *why);
+[[nodiscard]] int log_live_read(struct log_live *l, struct why *why);
 
 /* Append an entry to a part. */
 void log_live_append(struct buffer *part, uint64_t place, MDB_val value);

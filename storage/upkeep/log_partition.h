@@ -48,8 +48,8 @@ struct log_retired {
 
 /* One bounded step of retiring partitions. Errors as log_append(). Only the log
  * thread. */
-int log_partition_retire(struct log *log,
-                         struct log_retired *ret,
-                         struct why *why);
+[[nodiscard]] int log_partition_retire(struct log *log,
+                                       struct log_retired *ret,
+                                       struct why *why);
 
 #endif

@@ -14,9 +14,9 @@ bool log_prune_export(struct log *log, struct log_pruned *shared);
 /* Forget the origins of `shared` that ended before `before_ms`, unless the log
  * has their events. This raises the floor, so the node must have caught up.
  * Returns how many, or an error; RC_BUSY while older events are pending. */
-int log_prune_import(struct log *log,
-                     const struct log_pruned *shared,
-                     uint64_t before_ms,
-                     struct why *why);
+[[nodiscard]] int log_prune_import(struct log *log,
+                                   const struct log_pruned *shared,
+                                   uint64_t before_ms,
+                                   struct why *why);
 
 #endif

@@ -53,12 +53,12 @@ struct log_hole_walk {
 
 /* Walk on, over about a page, and append up to `max` holes to `ret`. 1: there
  * is more; 0: all has been looked at, and `w` is zeroed; RC_IO. Any thread. */
-int log_hole_find(struct log *log,
-                  struct log_hole_walk *w,
-                  struct hole *ret,
-                  size_t max,
-                  size_t *ret_count,
-                  struct why *why);
+[[nodiscard]] int log_hole_find(struct log *log,
+                                struct log_hole_walk *w,
+                                struct hole *ret,
+                                size_t max,
+                                size_t *ret_count,
+                                struct why *why);
 
 /* Whether a damaged record may be an event of `origin` after `sequence` that
  * lies before `place`, which is in the base. Any thread. */
@@ -73,10 +73,10 @@ bool log_hole_in_base(struct log *log,
  * in the hole or fit nowhere are left out. The damaged bytes move to the
  * database `damaged`. Returns how many, or as log_append(). Only the log
  * thread. */
-int log_repair(struct log *log,
-               const struct hole *hole,
-               const struct bytes *records,
-               size_t count,
-               struct why *why);
+[[nodiscard]] int log_repair(struct log *log,
+                             const struct hole *hole,
+                             const struct bytes *records,
+                             size_t count,
+                             struct why *why);
 
 #endif

@@ -30,7 +30,9 @@ struct log_scrub {
 
 /* Continue the pass in one transaction of a few megabytes. Errors as
  * log_append(); after RC_NO_SPACE, the step can be repeated. */
-int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why);
+[[nodiscard]] int log_scrub_step(struct log *log,
+                                 struct log_scrub *pass,
+                                 struct why *why);
 
 /* Whether the event has expired and no sink is owed it, for a read-only log. It
  * may have been stored after that log was opened. */

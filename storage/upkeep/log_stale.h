@@ -25,9 +25,9 @@ void log_stale_judge(struct log *log,
 /* End the values at these places by making their records blank, in one
  * transaction. Other records stay. Returns how many, or an error as
  * log_append(). It overwrites `places`. Only the log thread. */
-int log_stale_drop(struct log *log,
-                   uint64_t *places,
-                   size_t count,
-                   struct why *why);
+[[nodiscard]] int log_stale_drop(struct log *log,
+                                 uint64_t *places,
+                                 size_t count,
+                                 struct why *why);
 
 #endif

@@ -51,6 +51,8 @@ void log_wipe_begin(struct log *log, struct log_wipe *w);
 
 /* Continue with a few megabytes. After an error other than RC_IO, the step can
  * be repeated. RC_UNSUPPORTED: this LMDB has an unknown layout of pages. */
-int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why);
+[[nodiscard]] int log_wipe_step(struct log *log,
+                                struct log_wipe *w,
+                                struct why *why);
 
 #endif

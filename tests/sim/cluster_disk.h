@@ -31,8 +31,8 @@ struct disk_record {
     uint64_t key_digest;   /* 0: it has no key */
     bool damaged;
     bool end;
-    bool gone;     /* a stand-in */
-    uint8_t blank; /* enum event_blank */
+    bool gone; /* a stand-in */
+    enum event_blank blank;
     uint8_t channel_len;
     char channel[DISK_CHANNEL_BYTES_MAX];
 };

@@ -37,21 +37,22 @@ struct registry_file {
 
 /* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer
  * version), or as file_read(). */
-int registry_file_open(struct registry_file *f,
-                       const char *data_dir,
-                       struct registry *registry,
-                       struct why *why);
+[[nodiscard]] int registry_file_open(struct registry_file *f,
+                                     const char *data_dir,
+                                     struct registry *registry,
+                                     struct why *why);
 
 /* Write and sync what has changed, and tell the registry. As file_write(). */
-int registry_file_save(struct registry_file *f, struct why *why);
+[[nodiscard]] int registry_file_save(struct registry_file *f, struct why *why);
 
 /* For any file of this form. Give `take` each piece. Fails
  * as registry_file_open(); `damaged` follows "'PATH', " in that message. */
-int registry_file_read(const char *path,
-                       const char *damaged,
-                       int (*take)(void *context, struct bytes piece),
-                       void *context,
-                       struct why *why);
+[[nodiscard]] int registry_file_read(const char *path,
+                                     const char *damaged,
+                                     int (*take)(void *context,
+                                                 struct bytes piece),
+                                     void *context,
+                                     struct why *why);
 void registry_file_frame(struct buffer *out, struct bytes piece);
 
 /* Append the piece with the manifest for the next write to `file`. */
@@ -60,6 +61,7 @@ void registry_file_frame_manifest(struct buffer *out,
                                   enum manifest_file file);
 
 /* A `take` that decodes each manifest into a struct manifest. */
-int registry_file_take_manifest(void *manifest, struct bytes piece);
+[[nodiscard]] int registry_file_take_manifest(void *manifest,
+                                              struct bytes piece);
 
 #endif

@@ -17,7 +17,7 @@ struct locating {
     struct event_location *location; /* NULL: `copy` is wanted instead */
     struct event *copy;
     size_t visited;
-    uint8_t blank;
+    enum event_blank blank;
 };
 
 static void take(struct locating *s,

@@ -23,16 +23,16 @@ struct resume_file {
 };
 
 /* Read it into a new store. Fails as registry_file_open(). */
-int resume_file_open(struct resume_file *f,
-                     const char *data_dir,
-                     struct resume_store *store,
-                     struct manifest *manifest,
-                     struct why *why);
+[[nodiscard]] int resume_file_open(struct resume_file *f,
+                                   const char *data_dir,
+                                   struct resume_store *store,
+                                   struct manifest *manifest,
+                                   struct why *why);
 
 /* Write and sync what has changed. Fails as file_write(). */
-int resume_file_save(struct resume_file *f, struct why *why);
+[[nodiscard]] int resume_file_save(struct resume_file *f, struct why *why);
 
 /* Begin or continue a save, for a few megabytes unless the file is closing. */
-int resume_file_step(struct resume_file *f, struct why *why);
+[[nodiscard]] int resume_file_step(struct resume_file *f, struct why *why);
 
 #endif

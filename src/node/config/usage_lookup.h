@@ -6,6 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/container/map_scan.h"
+#include "base/event/event.h"
 #include "base/event/usage.h"
 #include "base/event/vector.h"
 #include "proto/appsync/channel_name.h"
@@ -16,7 +17,7 @@ struct usage_event {
     struct channel_name channel;
     struct vector_entry name;
     uint64_t key_digest;
-    uint8_t blank; /* enum event_blank */
+    enum event_blank blank;
 };
 
 /* The newest part of the log: the places after `after`, up to `last`. */

@@ -61,7 +61,7 @@ struct log_page_record {
     uint64_t predecessor;
     uint64_t time_ms;       /* see event_time_ms() */
     enum event_state state; /* for this reader; it gets only EVENT_RETAINED */
-    uint8_t blank;          /* enum event_blank; set only during the read */
+    enum event_blank blank; /* set only during the read */
     bool end;               /* the last event of its channel's stream */
     uint64_t key_digest;    /* event_key_digest() */
     bool after_corrupt;     /* a corrupt record lies just before this one */

@@ -25,7 +25,7 @@ struct subscription;
 #define RESUME_ENTRY_SIBLINGS_MAX 64
 
 /* Which of those two limits keeps an entry from a key. */
-enum resume_entry_crowded {
+enum resume_entry_crowded : uint8_t {
     RESUME_ENTRY_UNCROWDED,
     RESUME_ENTRY_CROWDED_VALUE,
     RESUME_ENTRY_CROWDED_USER,
@@ -51,12 +51,12 @@ struct resume_entry {
     uint64_t probed_place; /* after_place at the last probe, if it was live */
     uint8_t probe_count;
     uint8_t rounds_ended; /* since its subscription ended */
-    uint8_t crowded;      /* enum resume_entry_crowded */
-    bool unprotected;     /* a limit leaves it without a record */
-    bool moved;           /* `confirmed` is ahead of the record */
-    bool displaced;       /* its record is gone, or is not the highest claim */
-    bool asked;           /* its record has a question */
-    bool responded;       /* a pong has come since this was last cleared */
+    enum resume_entry_crowded crowded;
+    bool unprotected; /* a limit leaves it without a record */
+    bool moved;       /* `confirmed` is ahead of the record */
+    bool displaced;   /* its record is gone, or is not the highest claim */
+    bool asked;       /* its record has a question */
+    bool responded;   /* a pong has come since this was last cleared */
 };
 
 /* A new position with one reference, another reference, and one less. The last
