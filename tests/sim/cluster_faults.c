@@ -369,6 +369,7 @@ static const struct {
     [FAULTS_READERS] = {"readers", 8},
     [FAULTS_VALUES] = {"values", 6},
     [FAULTS_DISTANCE] = {"distance", 3},
+    [FAULTS_PACED] = {"paced", 1},
     [FAULTS_ONE_CHANNEL] = {"one-channel", 6},
     [FAULTS_FOLD] = {"fold", 2},
     [FAULTS_UNCONFIRMED] = {"unconfirmed", 8},
@@ -376,7 +377,6 @@ static const struct {
     [FAULTS_EVICT] = {"evict", 4},
     [FAULTS_AGES] = {"ages", 4},
     [FAULTS_FILTERS] = {"filters", 2},
-    [FAULTS_PACED] = {"paced", 1},
 };
 
 const char *faults_name(size_t kind)

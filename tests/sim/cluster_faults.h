@@ -28,6 +28,7 @@ enum {
     FAULTS_READERS,  /* cluster_reader.h */
     FAULTS_VALUES,   /* cluster_latest.h; implies resume */
     FAULTS_DISTANCE, /* cluster_distance.h */
+    FAULTS_PACED,    /* cluster_pace.h; only with values */
     FAULTS_ONE_CHANNEL, /* publishers share a channel, which tests its order */
     FAULTS_FOLD,        /* cluster_fold.h; only with replaced nodes */
     FAULTS_UNCONFIRMED, /* there is a sink, and it has unconfirmed_after */
@@ -35,7 +36,6 @@ enum {
     FAULTS_EVICT,       /* logs have small budgets, and evict from the middle */
     FAULTS_AGES,        /* logs and values have short age limits */
     FAULTS_FILTERS,     /* cluster_filter.h */
-    FAULTS_PACED,       /* cluster_pace.h; only with values */
     FAULTS_COUNT,
 };
 

@@ -76,6 +76,10 @@ static const struct profile {
      FAULTS_BIT(DISTANCE) | FAULTS_BIT(ONE_CHANNEL),
      20,
      "distant nodes keep the order"},
+    {"paced",
+     FAULTS_BIT(PACED) | FAULTS_BIT(VALUES),
+     12,
+     "paced readers keep their intervals, and end with the same map"},
     {"unconfirmed",
      FAULTS_BIT(UNCONFIRMED),
      8,
@@ -93,10 +97,6 @@ static const struct profile {
      FAULTS_BIT(FILTERS) | FAULTS_BIT(READERS) | FAULTS_BIT(RESUME),
      12,
      "filtered readers get exactly the events that match"},
-    {"paced",
-     FAULTS_BIT(PACED) | FAULTS_BIT(VALUES),
-     12,
-     "paced readers keep their intervals, and end with the same map"},
 };
 
 #define PROFILE_COUNT (sizeof(profiles) / sizeof(profiles[0]))

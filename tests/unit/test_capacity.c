@@ -96,6 +96,49 @@ static unsigned fill(const char *resource,
     return warned;
 }
 
+static size_t warnings_for(const char *resource, struct metrics *m)
+{
+    in.metrics = &m;
+    in.metrics_count = 1;
+    return warnings(resource);
+}
+
+TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
+{
+    static const uint64_t rows[][3] = {{20000001, 90000000, 0},
+                                       {20000000, 90000000, 1},
+                                       {15000000, 2500000, 0},
+                                       {15000000, 2500001, 1},
+                                       {1048576, 0, 1}};
+    static struct metrics m = {.disk_size_bytes = 100000000};
+
+    begin();
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        m.disk_free_bytes = rows[i][0];
+        m.log_window_bytes_max = rows[i][1];
+        tap_equal(warnings_for("volume", &m), rows[i][2]);
+    }
+    m = (struct metrics){.log_window_bytes_max = 200,
+                         .log_window_bytes_fit = 100};
+    for (in.window_bytes = 79; in.window_bytes <= 80; in.window_bytes++) {
+        tap_equal(warnings_for("volume", &m), in.window_bytes == 80);
+    }
+    end();
+}
+
+TAP_CASE(a_certificate_warns_thirty_days_before_it_expires)
+{
+    static struct metrics m;
+
+    begin();
+    for (uint64_t later_s = 0; later_s <= 1; later_s++) {
+        m.certificate_expiry_timestamp_seconds =
+            (NOW_MS + 30 * DAY_MS) / 1000 + later_s;
+        tap_equal(warnings_for("certificate", &m), later_s == 0);
+    }
+    end();
+}
+
 static bool confirm_more(void *peer, unsigned n)
 {
     (void)n;

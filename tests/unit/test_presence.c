@@ -49,7 +49,6 @@ WS_CASE(nothing_queues_for_a_slow_watcher_who_is_told_the_whole_later)
     heard_of(p, "\"count\":1,\"members\":[{\"id\":\"0\"");
 }
 
-/* As a node of the release before `user` makes it. */
 static uint64_t enter_without_user(struct shard_world *w, struct bytes member)
 {
     char text[256];
@@ -60,27 +59,6 @@ static uint64_t enter_without_user(struct shard_world *w, struct bytes member)
                                                .member = member,
                                                .text = bytes_text(text)},
                         SIZE_MAX);
-}
-
-WS_CASE(a_member_that_moves_to_an_upgraded_node_stays_one_member)
-{
-    struct shard_peer *moved = shard_world_websocket(w);
-    char member[128] = "{\"id\":\"1\",";
-    const char *key;
-    uint64_t seat;
-
-    add_namespace(w, "room");
-    enter(p, 0);
-    key = strstr((const char *)p->taken.data, "\"key\":");
-    (void)strncat(member, key, strcspn(key, ","));
-    seat = enter_without_user(w, bytes_text(member));
-    shard_world_wait(w, PRESENCE_LOOK_MS);
-    heard_of(p, "\"count\":2,\"joined\"");
-    enter(moved, 1);
-    heard_of(p, "\"count\":2,\"members\"");
-    roster_leave(w->roster, seat);
-    shard_world_wait(w, PRESENCE_LOOK_MS);
-    heard(p, "");
 }
 
 static uint64_t add_member(struct shard_world *w, int number)

@@ -118,7 +118,7 @@ TAP_CASE(pub_source_reads_lines_as_windows_saves_them)
 
 TAP_CASE(pub_source_ends_at_utf16)
 {
-    read_all(file_of("\xff\xfex\n2\n", 0));
+    read_all(file_of("\xff\xfex\0\n\0", 6));
     tap_equal_text(bytes_text(taken), "");
     tap_check(source.failed);
     tap_equal(source.line, 1);

@@ -39,6 +39,7 @@ static void begin_three(void)
     join(&w, 0, 1);
     join(&w, 0, 2);
     join(&w, 1, 2);
+    pass(&w, ORDER_PROMISE_MS_MAX); /* the earlier links' leases end */
 }
 
 TAP_CASE(a_partition_flows_at_once_from_whichever_node_reads_it)

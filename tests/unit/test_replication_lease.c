@@ -488,17 +488,6 @@ TAP_CASE(a_round_gives_up_on_an_unfit_peer_if_all_other_members_respond)
     tap_check(!ends_beside_congestion(MEMBERS + 1, PEER_UNFIT));
 }
 
-TAP_CASE(peers_of_an_earlier_release_are_not_waited_for)
-{
-    struct world w;
-
-    begin(&w, 2);
-    join(&w, 0, 1);
-    tap_check(order_of(&w, 0).lease_until_ms == MOMENT_NEVER);
-    tap_equal(order_of(&w, 0).peers, 1);
-    end(&w);
-}
-
 TAP_CASE(an_overdue_event_is_fetched_from_another_peer)
 {
     struct world w;

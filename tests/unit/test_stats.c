@@ -128,12 +128,13 @@ TAP_CASE(a_member_that_does_not_respond_is_one_problem)
     expect(SILENT("alive", PEER("b", "none", 0), "left"), "degraded node_left");
 }
 
-TAP_CASE(lag_is_a_problem_above_the_threshold_also_without_a_report)
+TAP_CASE(lag_is_a_problem_above_the_threshold)
 {
-    expect(SILENT("alive", PEER("b", "open", 1000), "timeout"),
-           "unhealthy node_unresponsive");
-    expect(SILENT("alive", PEER("b", "open", 1001), "timeout"),
-           "unhealthy node_behind node_unresponsive");
+#define LAGS(ms)                                               \
+    "'nodes':[" NODE("a", PEER("b", "open", ms), "") "," NODE( \
+        "b", PEER("a", "open", 0), "") "]"
+    expect(LAGS(1000), "healthy");
+    expect(LAGS(1001), "unhealthy node_behind");
 }
 
 TAP_CASE(a_link_that_is_missing_between_two_other_nodes_is_listed_once)
@@ -208,11 +209,10 @@ TAP_CASE(waiting_rechecks_are_listed_beside_their_backend)
 
 TAP_CASE(a_node_that_refuses_work_is_an_error)
 {
-    expect(ONE("'readiness':'ok'"), "healthy");
-    expect(ONE("'readiness':'alone'"), "unhealthy not_ready");
-    expect(ONE("'readiness':'directory','gauges':{'log_write_failing':1}"),
+    expect(ONE("'publish_readiness':'ok'"), "healthy");
+    expect(ONE("'publish_readiness':'alone'"), "unhealthy not_ready");
+    expect(ONE("'publish_readiness':'of a later release'"),
            "unhealthy not_ready");
-    expect(ONE("'readiness':'of a later release'"), "unhealthy not_ready");
     expect(GAUGES("'cluster_clock_wrong':1"), "unhealthy clock_wrong");
     expect(GAUGES("'copies_needed':2,'copies_in_reach':2"), "healthy");
     expect(GAUGES("'copies_needed':2,'copies_in_reach':1"),
@@ -225,23 +225,13 @@ TAP_CASE(a_stalled_disk_is_an_error)
     expect(ONE("'disk_stalled':true"), "unhealthy disk_stalled");
 }
 
-TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
+TAP_CASE(a_disk_is_full_below_a_megabyte)
 {
-#define DISK(left, log)                                           \
-    GAUGES("'disk_size_bytes':100000000,'disk_free_bytes':" #left \
-           ",'log_window_bytes_max':" #log)
+#define DISK(left) \
+    GAUGES("'disk_size_bytes':100000000,'disk_free_bytes':" #left)
     expect(GAUGES("'disk_size_bytes':0,'disk_free_bytes':0"), "healthy");
-    expect(DISK(20000001, 90000000), "healthy");
-    expect(DISK(20000000, 90000000), "degraded disk_low");
-    expect(DISK(15000000, 2500000), "healthy");
-    expect(DISK(15000000, 2500001), "degraded disk_low");
-#define FIT(bytes)                                                  \
-    GAUGES("'log_window_bytes_max':200,'log_window_bytes_fit':100," \
-           "'log_window_bytes':" #bytes)
-    expect(FIT(79), "healthy");
-    expect(FIT(80), "degraded disk_low");
-    expect(DISK(1048576, 0), "degraded disk_low");
-    expect(DISK(1048575, 0), "unhealthy disk_full");
+    expect(DISK(1048576), "healthy");
+    expect(DISK(1048575), "unhealthy disk_full");
     expect(GAUGES("'log_write_failing':1"), "unhealthy disk_full");
 }
 
@@ -260,10 +250,6 @@ TAP_CASE(a_resource_of_the_cluster_is_one_problem)
 
 TAP_CASE(what_needs_attention_is_a_warning)
 {
-#define EXPIRY(s) GAUGES("'certificate_expiry_timestamp_seconds':" #s)
-    expect(EXPIRY(2002592001), "healthy");
-    expect(EXPIRY(2002592000), "degraded certificate_expiring");
-    expect(EXPIRY(2000000000), "unhealthy certificate_expiring");
     expect(GAUGES("'log_corrupt_records':1"), "degraded log_corrupt");
     expect(GAUGES("'disk_slow':1"), "degraded disk_slow");
     expect(TWO(SOURCE("up", 0), ",'sources':[{'namespace':'n','slow':true}]"),

@@ -11,6 +11,7 @@
 #include "src/config/load/settings_load.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/signals.h"
+#include "src/io/server/data_dir.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -379,7 +380,9 @@ int serve_run(const struct options *o, serve_herald *herald, void *context)
                     s.options.dev.ca,
                     s.options.dev.dir);
     }
-    if ((serve_cluster_wanted(&s.options.settings) &&
+    if ((s.options.settings.upgrade_hold &&
+         data_dir_check_hold(s.options.settings.server.log.dir, &why) != 0) ||
+        (serve_cluster_wanted(&s.options.settings) &&
          serve_cluster_read(&s.options.settings, &s.cluster, &why) != 0) ||
         serve(&s, &why) != 0) {
         status = fail(o, &why);

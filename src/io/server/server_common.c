@@ -190,6 +190,10 @@ static void follow_upgrade(struct server_common *c,
                     formats);
     }
     c->formats = formats;
+    if (!c->rollback_ended && rollout_has_ended(registry, c->node)) {
+        c->rollback_ended = true;
+        logger_line(LOGGER_UPGRADE_NO_ROLLBACK, "release=0.%u", formats);
+    }
 }
 
 bool server_common_follow(struct server_common *c)

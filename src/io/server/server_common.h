@@ -39,8 +39,9 @@ struct server_common {
     struct cluster_status status;
     struct cluster_issuers issuers;
     struct server_shared shared;
-    uint64_t node;    /* its identity */
-    unsigned formats; /* as last logged */
+    uint64_t node;       /* its identity */
+    unsigned formats;    /* as last logged */
+    bool rollback_ended; /* likewise */
     uint8_t *token_secret;
     struct audit_log audit;
 

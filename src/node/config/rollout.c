@@ -131,7 +131,7 @@ static bool holds(struct registry *r, uint64_t node)
     return get(r, REGISTRY_KEY(MEMBER_PREFIX, node)).detail != 0;
 }
 
-static bool has_ended(struct registry *r, uint64_t node)
+bool rollout_has_ended(struct registry *r, uint64_t node)
 {
     return get(r, REGISTRY_KEY(ENDED_PREFIX, node)).release >=
            rollout_formats(r);
@@ -190,7 +190,7 @@ void rollout_write_json(struct registry *r, struct buffer *out)
     json_edit_text(out, "state", state_name(r));
     buffer_printf(out, ",\"formats\":\"0.%u\"", rollout_formats(r));
     write_nodes(r, "held_by", holds, out);
-    write_nodes(r, "no_rollback", has_ended, out);
+    write_nodes(r, "no_rollback", rollout_has_ended, out);
     buffer_u8(out, '}');
 }
 
@@ -214,7 +214,7 @@ void rollout_write_text(struct registry *r, struct buffer *out)
             buffer_printf(
                 out, "upgrade  %016" PRIx64 " has upgrade.hold = true\n", node);
         }
-        if (has_ended(r, node)) {
+        if (rollout_has_ended(r, node)) {
             buffer_printf(out,
                           "upgrade  %016" PRIx64 " needed a newer format, and "
                           "cannot roll back with its data\n",

@@ -13,8 +13,7 @@
  * this release and does not hold the upgrade.
  *
  * Code that writes a new format waits until rollout_formats() has reached its
- * release. If a request cannot wait, it calls rollout_end_rollback() and logs
- * upgrade.no_rollback. */
+ * release. If a request cannot wait, it calls rollout_end_rollback(). */
 #ifndef NODE_CONFIG_ROLLOUT_H
 #define NODE_CONFIG_ROLLOUT_H
 
@@ -59,6 +58,7 @@ bool rollout_end_rollback(struct registry *r,
                           uint64_t node,
                           unsigned release);
 
+bool rollout_has_ended(struct registry *r, uint64_t node);
 bool rollout_agrees(struct registry *r, uint64_t node);
 
 /* Delete this copy's keys of a node that is no member any more. */
