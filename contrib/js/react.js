@@ -214,7 +214,7 @@ class FeedStore extends Store {
     /** How many more old events may follow `initial` before the list loads
      * again, which costs less than an unbounded replay. */
     #backlogLeft = Infinity;
-    #reportsLive = false; // an older node does not say when a replay ends
+    #reportsLive = false; // AWS does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     /** @type {import('./react.js').FeedOptions['onEvent']} */
     onEvent;
@@ -371,10 +371,10 @@ class FeedStore extends Store {
     }
 
     /**
-     * After a reconnect, the list is not live until it has caught up. Older
-     * nodes do not report that, so this waits only if the last connection did,
-     * and not for long. Without the report, the first event that is newer than
-     * the connection ends the replay, as does a pause in the events.
+     * After a reconnect, the list is not live until it has caught up. AWS does
+     * not report that, so this waits only if the last connection did, and not
+     * for long. Without the report, the first event that is newer than the
+     * connection ends the replay, as does a pause in the events.
      */
     #watchCatchUp() {
         /** @type {ReturnType<typeof setTimeout> | undefined} */

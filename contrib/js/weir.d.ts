@@ -119,7 +119,8 @@ export type FilterValue = string | number | boolean | null;
  * equal one of its values, or with `not` none. Dots reach nested members, and
  * an array stands for its elements. A missing member equals nothing, and an
  * undefined condition is left out. Gaps and the end of a stream always pass.
- * An invalid filter is a TypeError, as is one with an unsafe integer. */
+ * An invalid filter is a TypeError, as is one with an unsafe integer. AWS
+ * has no filters, so a subscription fails there with "FilterUnsupported". */
 export type Filter = {
     readonly [member: string]: readonly FilterValue[] |
         {readonly not: readonly FilterValue[]} | undefined;
@@ -331,12 +332,11 @@ export interface Erasure {
     channel: string;
     /** Empty if the whole channel was erased. */
     identifiers: string[];
-    /** The identifiers that no node found. An old node omits this field. */
+    /** The identifiers that no node found. */
     not_found?: string[];
     /** RFC 3339, with milliseconds. */
     time: string;
-    /** The nodes that have not confirmed that they hide the events. With the
-     * reason "unsupported", the node runs a release that cannot erase. */
+    /** The nodes that have not confirmed that they hide the events. */
     pending: {node: string; reason: string; message: string}[];
     /** Present if the erasure is stored on fewer nodes than it should be. */
     warning?: string;
@@ -348,11 +348,10 @@ export type RecheckTarget = {user: string; channel?: string} |
 export interface RecheckResult {
     /** The IDs of the nodes on which the recheck is in effect. */
     responded: string[];
-    /** The other nodes. They apply it when they return, unless the reason is
-     * "unsupported". */
+    /** The other nodes. They apply it when they return. */
     missing: {node: string; reason: string; message: string}[];
     /** How many readers it matched on the nodes that responded. Absent if one
-     * of them cannot count, as with an older release. */
+     * of them cannot count. */
     readers?: number;
     /** Present if the recheck is stored on fewer nodes than it should be. */
     warning?: string;

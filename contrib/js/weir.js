@@ -77,7 +77,7 @@ const ErrorWithMembers = Error;
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
 // TooManyPublishes, EventsRefused, EndDropped, UserChanged, InfoTooLarge, Gap,
-// Closed.
+// FilterUnsupported, Closed.
 class WeirError extends ErrorWithMembers {
     constructor(errorType, message, members = {}) {
         super(message || errorType);
@@ -426,7 +426,7 @@ class Connection {
     open = false;
     refreshing = null; // a promise, while a key is fetched after a refusal
     renewals = 0; // tries to replace the key
-    windowBytes = 0; // announced by a node from 0.18.0 on
+    windowBytes = 0; // every node announces it, and AWS does not
 
     constructor({url, key, WebSocket, probeTimeoutMs, direct, on, query = ''}) {
         this.url = url;
@@ -582,7 +582,7 @@ class Connection {
     }
 
     #endIfDead(probedMs) {
-        // Newer nodes send keep-alives during an upload.
+        // A node sends keep-alives during an upload, but AWS may not.
         const uploadMs = this.windowBytes ? 0 : [...this.#requests.values()]
             .reduce((a, b) => Math.max(a, b), 0) / SLOW_BYTES_PER_MS;
         const {ms, at} = this.#download;
@@ -684,8 +684,7 @@ class Connection {
     }
 }
 
-// The options `filter` and `intervalMs`. A node up to 0.19.0 ignores both. So
-// the client checks them, and can apply a filter as a node does
+// Checks the options `filter` and `intervalMs`. The node applies them
 // (proto/appsync/filter.h).
 
 const CONDITIONS_MAX = 8;
@@ -721,19 +720,6 @@ function readCondition(name, condition) {
     return {name, negated, values: [...values]};
 }
 
-function selects(object, path, values) {
-    const parts = isObject(object) ? path.split('.') : [];
-
-    return parts.some((_, n) => {
-        const name = parts.slice(0, n + 1).join('.');
-
-        return Object.prototype.hasOwnProperty.call(object, name) &&
-            [object[name]].flat(Infinity).some((value) => name === path
-                ? values.includes(value)
-                : selects(value, path.slice(name.length + 1), values));
-    });
-}
-
 // A checked copy of the application's filter.
 class Filter {
     #conditions;
@@ -762,11 +748,6 @@ class Filter {
         return Object.fromEntries(this.#conditions.map(
             ({name, negated, values}) =>
                 [name, negated ? {not: values} : values]));
-    }
-
-    passes(event, end) {
-        return end || this.#conditions.every(({name, negated, values}) =>
-            selects(event, name, values) !== negated);
     }
 }
 
@@ -873,7 +854,6 @@ class Flow {
     erasedTo = null; // the end of the last erased gap, with `until`
     partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
-    nodeFilters = false; // and its filter; if not, the client applies that
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
     firstKey = ''; // with which `id` was opened
@@ -896,7 +876,6 @@ class Flow {
     sentInfo = null; // the `info` that was last sent
     infoPending = false; // and it has no response yet
     infoTimer; // until it may be sent again
-    infoId = null; // of a second subscription that carries it to an older node
     resolve = () => {};
     reject = () => {};
     #ready = Promise.resolve();
@@ -963,7 +942,7 @@ class Flow {
     detach() {
         clearTimeout(this.retryTimer);
         clearTimeout(this.infoTimer);
-        this.id = this.infoId = null;
+        this.id = null;
         this.infoTimer = undefined;
         this.infoPending = false;
     }
@@ -1039,10 +1018,7 @@ class Flow {
 
     event(message) {
         const {batch, onEvent} = this.options;
-        const filter = this.nodeFilters ? null : this.filter;
-        const all = message.events ?? [JSON.parse(message.event)];
-        const events = filter ? all.filter((it, n) =>
-            filter.passes(it, message.end && n === all.length - 1)) : all;
+        const events = message.events ?? [JSON.parse(message.event)];
         const event = batch ? events : events[0];
         const meta = {
             channel: message.channel ?? this.channel,
@@ -1056,9 +1032,6 @@ class Flow {
         };
 
         this.cursor = meta.cursor;
-        if (events.length === 0) {
-            return;
-        }
         if (onEvent) {
             this.call('onEvent', event, meta);
         }
@@ -1378,8 +1351,6 @@ const FIRST_TRY_MS = 10000 - FIRST_RETRY_MS; // the second starts within 10 s
 const BROWSER_SOCKETS = 6; // to one host; further requests wait
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
-// A node up to 0.19.0 refuses `filter` with the list of parameters it knows.
-const FILTER_UNKNOWN = /^The query needs channel(?!.*filter)/;
 // A proxy refuses the user or the request's size, and would do so again.
 const REFUSALS = [401, 403, 413, 414, 431];
 const RESULT_LISTS = {publish: 'failed', history: 'events'};
@@ -1427,27 +1398,9 @@ class Http {
         checkOptions('history()', options, OPTIONS.history);
         const {signal, filter: option, ...query} = options ?? {};
         const filter = Filter.of(option);
-
-        if (filter === null) {
-            return this.#page(channel, query, signal);
-        }
-        try {
-            return await this.#page(
-                channel, {...query, filter: JSON.stringify(filter)}, signal);
-        } catch (/** @type {any} */ error) {
-            if (error?.status !== 400 || !FILTER_UNKNOWN.test(error.message)) {
-                throw error;
-            }
-        }
-        const page = await this.#page(channel, query, signal);
-
-        return {...page, events:
-            page.events.filter(({event, end}) => filter.passes(event, end))};
-    }
-
-    #page(channel, query, signal) {
-        const search = new URLSearchParams(
-            {channel, ...Object.fromEntries(position(query))});
+        const search = new URLSearchParams({channel,
+            ...Object.fromEntries(position(query)),
+            ...filter && {filter: JSON.stringify(filter)}});
         const waitMs = 1000 * Math.max(0, Number(search.get('wait')) || 0);
 
         return this.request({operation: 'history', channel,
@@ -1966,9 +1919,10 @@ class Publisher {
 
 const WINDOW_FIRST = 8; // publishes in flight
 const WINDOW_MAX = 1024;
-const OLD_WINDOW_MAX = 63; // at 64, a node before 0.18.0 reads no probe
 const WINDOW_BYTES_MIN = 64 << 10;
-const OLD_WINDOW_BYTES_MAX = 1 << 20;
+// For a server that announces no window, such as AWS's.
+const DEFAULT_WINDOW_MAX = 63;
+const DEFAULT_WINDOW_BYTES_MAX = 1 << 20;
 const PACED_MS = 5000; // for how long a rate limit is assumed to apply
 
 // How much one connection may have in flight. Nothing can overtake or replace
@@ -1985,8 +1939,8 @@ class SendWindow {
     #pacedAt = -Infinity;
 
     constructor({windowBytes}) {
-        this.#max = windowBytes ? WINDOW_MAX : OLD_WINDOW_MAX;
-        this.#maxBytes = windowBytes || OLD_WINDOW_BYTES_MAX;
+        this.#max = windowBytes ? WINDOW_MAX : DEFAULT_WINDOW_MAX;
+        this.#maxBytes = windowBytes || DEFAULT_WINDOW_BYTES_MAX;
     }
 
     get paced() {
@@ -2506,13 +2460,7 @@ class Subscriber {
         if (flow === undefined) {
             return false;
         }
-        if (message.id === flow.id) {
-            this.#takeForFlow(flow, message);
-        } else if (message.type === 'subscribe_error') {
-            // The second subscription failed, so the first carries the info.
-            this.forget(flow);
-            this.subscribe(flow);
-        }
+        this.#takeForFlow(flow, message);
         if (message.type === 'subscribe_success') {
             flow.failures = 0;
             flow.infoPending = false;
@@ -2550,8 +2498,13 @@ class Subscriber {
             flow.fail(WeirError.from(message.errors));
             break;
         case 'subscribe_success':
+            // AWS ignores a filter, and would deliver every event.
+            if (!flow.active && flow.filter && message.filter !== true) {
+                this.#client.end(flow, new WeirError('FilterUnsupported',
+                    `${flow.channel}: the server does not support filters`));
+                break;
+            }
             if (!flow.active) {
-                flow.nodeFilters = message.filter === true;
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {
@@ -2600,47 +2553,32 @@ class Subscriber {
             flow.renewed = true;
             this.#connection.send({type: 'subscribe', id: flow.id,
                 channel: flow.channel, cursor: true, authorization});
-            if (flow.infoId !== null) {
-                flow.sentInfo = null;
-            }
         }
     }
 
     sendInfo(flow) {
         if (flow.id === null || !flow.active || flow.info === flow.sentInfo ||
-            flow.infoPending || flow.infoTimer !== undefined) {
+            flow.infoPending || flow.infoTimer !== undefined ||
+            !this.#connection.windowBytes) {
             return;
         }
-        const {windowBytes, authorization} = this.#connection;
-        const previous = flow.infoId;
-
-        if (windowBytes) {
-            flow.renewed = true;
-        } else {
-            flow.infoId = `s${++this.#lastId}`;
-            this.#byId.set(flow.infoId, flow);
-        }
+        flow.renewed = true;
         flow.sentInfo = flow.info;
         flow.infoPending = true;
         flow.infoTimer = setTimeout(() => {
             flow.infoTimer = undefined;
             this.sendInfo(flow);
         }, INFO_MS);
-        this.#connection.send({type: 'subscribe', id: flow.infoId ?? flow.id,
-            channel: flow.channel, cursor: true, authorization,
+        this.#connection.send({type: 'subscribe', id: flow.id,
+            channel: flow.channel, cursor: true,
+            authorization: this.#connection.authorization,
             presence: {...flow.member(), watch: false}});
-        this.#unsubscribe(previous);
-    }
-
-    #unsubscribe(id) {
-        if (this.#byId.delete(id)) {
-            this.#client.connection()?.send({type: 'unsubscribe', id});
-        }
     }
 
     forget(flow) {
-        this.#unsubscribe(flow.id);
-        this.#unsubscribe(flow.infoId);
+        if (this.#byId.delete(flow.id)) {
+            this.#client.connection()?.send({type: 'unsubscribe', id: flow.id});
+        }
         flow.detach();
     }
 

@@ -148,7 +148,7 @@ class FeedStore extends Store {
     #subscription = null;
     #signal = null;
     #backlogLeft = Infinity;
-    #reportsLive = false; // an older node does not say when a replay ends
+    #reportsLive = false; // AWS does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     onEvent;
 

@@ -64,7 +64,7 @@ export class Connection {
     /** @type {Promise<void> | null} */
     refreshing = null; // a promise, while a key is fetched after a refusal
     renewals = 0; // tries to replace the key
-    windowBytes = 0; // announced by a node from 0.18.0 on
+    windowBytes = 0; // every node announces it, and AWS does not
 
     /**
      * @param {{url: string, key: string, WebSocket: any, on: Listeners,
@@ -235,12 +235,12 @@ export class Connection {
 
     /**
      * Silence may also be a large message that a browser is still receiving,
-     * or an older node that awaits a handler. The next connection therefore
-     * waits twice as long, until it has caught up and gets a fast response.
+     * or a server that awaits a handler. The next connection therefore waits
+     * twice as long, until it has caught up and gets a fast response.
      * @param {number} probedMs
      */
     #endIfDead(probedMs) {
-        // Newer nodes send keep-alives during an upload.
+        // A node sends keep-alives during an upload, but AWS may not.
         const uploadMs = this.windowBytes ? 0 : [...this.#requests.values()]
             .reduce((a, b) => Math.max(a, b), 0) / SLOW_BYTES_PER_MS;
         const {ms, at} = this.#download;

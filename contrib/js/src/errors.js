@@ -29,7 +29,7 @@ const ErrorWithMembers = Error;
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
 // TooManyPublishes, EventsRefused, EndDropped, UserChanged, InfoTooLarge, Gap,
-// Closed.
+// FilterUnsupported, Closed.
 export class WeirError extends ErrorWithMembers {
     /**
      * @param {string} errorType

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The options `filter` and `intervalMs`. A node up to 0.19.0 ignores both. So
-// the client checks them, and can apply a filter as a node does
+// Checks the options `filter` and `intervalMs`. The node applies them
 // (proto/appsync/filter.h).
 /** @import * as api from '../weir.js' */
 import {quote} from './errors.js';
@@ -45,27 +44,6 @@ function readCondition(name, condition) {
     return {name, negated, values: [...values]};
 }
 
-/**
- * Whether one of the values that `path` selects in `object` is in `values`.
- * Each dot either belongs to a member's name or leads into that member.
- * @param {any} object
- * @param {string} path
- * @param {unknown[]} values
- * @returns {boolean}
- */
-function selects(object, path, values) {
-    const parts = isObject(object) ? path.split('.') : [];
-
-    return parts.some((_, n) => {
-        const name = parts.slice(0, n + 1).join('.');
-
-        return Object.prototype.hasOwnProperty.call(object, name) &&
-            [object[name]].flat(Infinity).some((value) => name === path
-                ? values.includes(value)
-                : selects(value, path.slice(name.length + 1), values));
-    });
-}
-
 // A checked copy of the application's filter.
 export class Filter {
     #conditions;
@@ -96,15 +74,6 @@ export class Filter {
         return Object.fromEntries(this.#conditions.map(
             ({name, negated, values}) =>
                 [name, negated ? {not: values} : values]));
-    }
-
-    /**
-     * @param {any} event
-     * @param {boolean} [end] The event that ends a stream passes every filter.
-     */
-    passes(event, end) {
-        return end || this.#conditions.every(({name, negated, values}) =>
-            selects(event, name, values) !== negated);
     }
 }
 

@@ -39,7 +39,6 @@ export class Flow {
     erasedTo = null; // the end of the last erased gap, with `until`
     partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
-    nodeFilters = false; // and its filter; if not, the client applies that
     renewed = false; // `id` has been sent again, with another key
     /** @type {string | null} */
     key = null; // that was last sent for `id`
@@ -73,8 +72,6 @@ export class Flow {
     infoPending = false; // and it has no response yet
     /** @type {Timer} */
     infoTimer; // until it may be sent again
-    /** @type {string | null} */
-    infoId = null; // of a second subscription that carries it to an older node
     resolve = () => {};
     /** @type {(error: WeirError) => void} */
     reject = () => {};
@@ -151,7 +148,7 @@ export class Flow {
     detach() {
         clearTimeout(this.retryTimer);
         clearTimeout(this.infoTimer);
-        this.id = this.infoId = null;
+        this.id = null;
         this.infoTimer = undefined;
         this.infoPending = false;
     }
@@ -245,17 +242,14 @@ export class Flow {
     }
 
     /**
-     * Takes a `data` or an `events` message. An older node ignores `batch`, so
-     * its `data` becomes a batch of one.
+     * Takes a `data` or an `events` message. AWS ignores `batch`, so its `data`
+     * becomes a batch of one.
      * @param {Message} message
      */
     event(message) {
         const {batch, onEvent} = this.options;
-        const filter = this.nodeFilters ? null : this.filter;
         /** @type {unknown[]} */
-        const all = message.events ?? [JSON.parse(message.event)];
-        const events = filter ? all.filter((it, n) =>
-            filter.passes(it, message.end && n === all.length - 1)) : all;
+        const events = message.events ?? [JSON.parse(message.event)];
         const event = batch ? events : events[0];
         const meta = {
             channel: message.channel ?? this.channel,
@@ -269,9 +263,6 @@ export class Flow {
         };
 
         this.cursor = meta.cursor;
-        if (events.length === 0) {
-            return;
-        }
         if (onEvent) {
             this.call('onEvent', event, meta);
         }

@@ -20,8 +20,6 @@ const FIRST_TRY_MS = 10000 - FIRST_RETRY_MS; // the second starts within 10 s
 const BROWSER_SOCKETS = 6; // to one host; further requests wait
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
-// A node up to 0.19.0 refuses `filter` with the list of parameters it knows.
-const FILTER_UNKNOWN = /^The query needs channel(?!.*filter)/;
 // A proxy refuses the user or the request's size, and would do so again.
 const REFUSALS = [401, 403, 413, 414, 431];
 /** @type {Record<string, string>} A list that weir's result always has. */
@@ -106,33 +104,9 @@ export class Http {
         checkOptions('history()', options, OPTIONS.history);
         const {signal, filter: option, ...query} = options ?? {};
         const filter = Filter.of(option);
-
-        if (filter === null) {
-            return this.#page(channel, query, signal);
-        }
-        try {
-            return await this.#page(
-                channel, {...query, filter: JSON.stringify(filter)}, signal);
-        } catch (/** @type {any} */ error) {
-            if (error?.status !== 400 || !FILTER_UNKNOWN.test(error.message)) {
-                throw error;
-            }
-        }
-        const page = await this.#page(channel, query, signal);
-
-        return {...page, events:
-            page.events.filter(({event, end}) => filter.passes(event, end))};
-    }
-
-    /**
-     * @param {string} channel
-     * @param {object} query
-     * @param {AbortSignal} [signal]
-     * @returns {Promise<api.HistoryPage>}
-     */
-    #page(channel, query, signal) {
-        const search = new URLSearchParams(
-            {channel, ...Object.fromEntries(position(query))});
+        const search = new URLSearchParams({channel,
+            ...Object.fromEntries(position(query)),
+            ...filter && {filter: JSON.stringify(filter)}});
         const waitMs = 1000 * Math.max(0, Number(search.get('wait')) || 0);
 
         return this.request({operation: 'history', channel,

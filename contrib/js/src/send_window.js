@@ -8,9 +8,10 @@ import {FAST_MS} from './time.js';
 
 const WINDOW_FIRST = 8; // publishes in flight
 const WINDOW_MAX = 1024;
-const OLD_WINDOW_MAX = 63; // at 64, a node before 0.18.0 reads no probe
 const WINDOW_BYTES_MIN = 64 << 10;
-const OLD_WINDOW_BYTES_MAX = 1 << 20;
+// For a server that announces no window, such as AWS's.
+const DEFAULT_WINDOW_MAX = 63;
+const DEFAULT_WINDOW_BYTES_MAX = 1 << 20;
 const PACED_MS = 5000; // for how long a rate limit is assumed to apply
 
 /**
@@ -34,8 +35,8 @@ export class SendWindow {
 
     /** @param {Connection} connection */
     constructor({windowBytes}) {
-        this.#max = windowBytes ? WINDOW_MAX : OLD_WINDOW_MAX;
-        this.#maxBytes = windowBytes || OLD_WINDOW_BYTES_MAX;
+        this.#max = windowBytes ? WINDOW_MAX : DEFAULT_WINDOW_MAX;
+        this.#maxBytes = windowBytes || DEFAULT_WINDOW_BYTES_MAX;
     }
 
     get paced() {
@@ -53,8 +54,8 @@ export class SendWindow {
 
     /**
      * Neither kind blocks the other. Publishes that await a slow handler are no
-     * backlog, so without a rate limit their number matters only to an older
-     * node, where a subscribe cannot overtake them.
+     * backlog, so without a rate limit their number matters only to a server
+     * that announces no window, where a subscribe may not overtake them.
      * @param {number} kind
      * @param {Publish} publish
      */

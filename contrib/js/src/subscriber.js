@@ -67,13 +67,7 @@ export class Subscriber {
         if (flow === undefined) {
             return false;
         }
-        if (message.id === flow.id) {
-            this.#takeForFlow(flow, message);
-        } else if (message.type === 'subscribe_error') {
-            // The second subscription failed, so the first carries the info.
-            this.forget(flow);
-            this.subscribe(flow);
-        }
+        this.#takeForFlow(flow, message);
         if (message.type === 'subscribe_success') {
             flow.failures = 0;
             flow.infoPending = false;
@@ -115,8 +109,13 @@ export class Subscriber {
             flow.fail(WeirError.from(message.errors));
             break;
         case 'subscribe_success':
+            // AWS ignores a filter, and would deliver every event.
+            if (!flow.active && flow.filter && message.filter !== true) {
+                this.#client.end(flow, new WeirError('FilterUnsupported',
+                    `${flow.channel}: the server does not support filters`));
+                break;
+            }
             if (!flow.active) {
-                flow.nodeFilters = message.filter === true;
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {
@@ -171,54 +170,37 @@ export class Subscriber {
             flow.renewed = true;
             this.#connection.send({type: 'subscribe', id: flow.id,
                 channel: flow.channel, cursor: true, authorization});
-            if (flow.infoId !== null) {
-                flow.sentInfo = null;
-            }
         }
     }
 
     /**
-     * A repeated subscribe changes the member's info. A node before 0.18.0
-     * takes it from the member's newest subscription, so it gets a second one.
+     * A repeated subscribe changes the member's info. AWS has no presence.
      * @param {Flow} flow
      */
     sendInfo(flow) {
         if (flow.id === null || !flow.active || flow.info === flow.sentInfo ||
-            flow.infoPending || flow.infoTimer !== undefined) {
+            flow.infoPending || flow.infoTimer !== undefined ||
+            !this.#connection.windowBytes) {
             return;
         }
-        const {windowBytes, authorization} = this.#connection;
-        const previous = flow.infoId;
-
-        if (windowBytes) {
-            flow.renewed = true;
-        } else {
-            flow.infoId = `s${++this.#lastId}`;
-            this.#byId.set(flow.infoId, flow);
-        }
+        flow.renewed = true;
         flow.sentInfo = flow.info;
         flow.infoPending = true;
         flow.infoTimer = setTimeout(() => {
             flow.infoTimer = undefined;
             this.sendInfo(flow);
         }, INFO_MS);
-        this.#connection.send({type: 'subscribe', id: flow.infoId ?? flow.id,
-            channel: flow.channel, cursor: true, authorization,
+        this.#connection.send({type: 'subscribe', id: flow.id,
+            channel: flow.channel, cursor: true,
+            authorization: this.#connection.authorization,
             presence: {...flow.member(), watch: false}});
-        this.#unsubscribe(previous);
-    }
-
-    /** @param {string | null} id */
-    #unsubscribe(id) {
-        if (this.#byId.delete(id)) {
-            this.#client.connection()?.send({type: 'unsubscribe', id});
-        }
     }
 
     /** @param {Flow} flow */
     forget(flow) {
-        this.#unsubscribe(flow.id);
-        this.#unsubscribe(flow.infoId);
+        if (this.#byId.delete(flow.id)) {
+            this.#client.connection()?.send({type: 'unsubscribe', id: flow.id});
+        }
         flow.detach();
     }
 

@@ -15,15 +15,11 @@ const ALL = {all: true};
 const eu = (n) => ({n, region: 'eu'});
 const us = (n) => ({n, region: 'us'});
 const numbers = (items) => items.map(({event}) => event.n);
-const OLD_REFUSAL = {errors: [{errorType: 'BadRequestException', message:
-    'The query needs channel, and accepts limit (1 to 1000), wait (0 to 60), ' +
-    'until, batch and one of after, before, last, seconds, since and all, ' +
-    'each at most once'}]};
 
-// A client's options that record its traffic. With `older`, the node appears to
-// be of release 0.19.0.
-function wire(WebSocket, older) {
-    const it = {subscribes: [], received: []};
+// A client's options that record its traffic. With `ignores`, the node never
+// sees a filter, and so behaves like AWS.
+function wire(WebSocket, ignores) {
+    const it = {subscribes: [], unsubscribes: [], received: []};
 
     it.options = {
         WebSocket: class extends WebSocket {
@@ -33,9 +29,11 @@ function wire(WebSocket, older) {
                 it.socket = this;
                 if (message.type === 'subscribe') {
                     it.subscribes.push(message);
+                } else if (message.type === 'unsubscribe') {
+                    it.unsubscribes.push(message);
                 }
-                super.send(older ? JSON.stringify({...message,
-                    filter: undefined, intervalMs: undefined}) : text);
+                super.send(ignores
+                    ? JSON.stringify({...message, filter: undefined}) : text);
             }
 
             emit(name, data, ...rest) {
@@ -45,9 +43,6 @@ function wire(WebSocket, older) {
                 return super.emit(name, data, ...rest);
             }
         },
-        fetch: async (url, init) => older && url.includes('filter=')
-            ? new Response(JSON.stringify(OLD_REFUSAL), {status: 400})
-            : fetch(url, init),
     };
     return it;
 }
@@ -118,15 +113,14 @@ const filters = ({listen, arrived}) => ({
         }
     },
     async 'a filter outlasts a reconnect, and the cursor passes what it hides'(
-        weir, channel, traffic, older) {
+        weir, channel, traffic) {
         const got = listen(weir, channel, {filter: EU});
 
         await got.sub.ready;
         await weir.publish(channel, [us(0), eu(1), us(2)]);
         await tap.until(async () => (await weir.history(channel,
             {after: got.sub.cursor})).events.length === 0, 'a later cursor');
-        same(traffic.received.filter(({type}) => type === 'data').length,
-            older ? 3 : 1);
+        same(traffic.received.filter(({type}) => type === 'data').length, 1);
         traffic.socket.terminate();
         await weir.publish(channel, [us(3), eu(4)], {transport: 'http'});
         await arrived(got, 2);
@@ -237,14 +231,31 @@ async function reports(weir) {
     values.unmount();
 }
 
+async function failsUnconfirmed(weir, traffic) {
+    const events = [];
+    const errors = [];
+    const [filtered, plain] = [EU, undefined].map((filter) =>
+        weir.subscribe('/default/unconfirmed', {filter,
+            onEvent: (event) => events.push([filter, event]),
+            onError: ({errorType}) => errors.push(errorType)}));
+
+    await assert.rejects(filtered.ready, {errorType: 'FilterUnsupported'});
+    await plain.ready;
+    await weir.publish('/default/unconfirmed', us(0));
+    await tap.until(() => events.length > 0, 'the event');
+    same([events, errors, filtered.closed],
+        [[[undefined, us(0)]], ['FilterUnsupported'], true]);
+    same(traffic.unsubscribes.map(({id}) => id), [traffic.subscribes[0].id]);
+}
+
 module.exports = (tools) => {
     const {using, WebSocket} = tools;
     const cases = {};
     let channels = 0;
     let shared;
     // Its keep-alives are frequent, and progress comes with them.
-    const run = async (older, body) => {
-        const traffic = wire(WebSocket, older);
+    const run = async (body, ignores = false) => {
+        const traffic = wire(WebSocket, ignores);
 
         shared ??= await new Node(`websocket { keepalive = 1s }
             namespace "default" {}
@@ -253,15 +264,14 @@ module.exports = (tools) => {
     };
 
     for (const [name, body] of Object.entries(filters(tools))) {
-        for (const older of [false, true]) {
-            cases[older ? `with an older node, ${name}` : name] = () =>
-                run(older, (weir, traffic) =>
-                    body(weir, `/default/c${++channels}`, traffic, older));
-        }
+        cases[name] = () => run((weir, traffic) =>
+            body(weir, `/default/c${++channels}`, traffic));
     }
     return {...cases,
-        'latest() and useLatest() take an interval': () => run(false, paces),
+        'a subscription fails if the server does not confirm its filter': () =>
+            run(failsUnconfirmed, true),
+        'latest() and useLatest() take an interval': () => run(paces),
         'a hook reports a wrong filter until it changes': () =>
-            run(false, reports),
-        'a wrong filter or interval is a TypeError': () => run(false, refuses)};
+            run(reports),
+        'a wrong filter or interval is a TypeError': () => run(refuses)};
 };

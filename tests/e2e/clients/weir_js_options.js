@@ -120,18 +120,17 @@ const options = ({using, listen, arrived}) => ({
     },
 });
 
-async function setsInfo({using, listen, arrived, client}, node, announces) {
-    const channel = `/unretained/${announces}`;
+async function setsInfo({using, listen, arrived, client}, node) {
+    const channel = '/unretained/info';
     const lists = [];
     let socket;
     let subscribes = 0;
 
-    // Without `window`, a node behaves like one before 0.18.0.
     class WebSocket extends client('ws') {
         send(text) {
             socket = this;
             subscribes += text.includes('"subscribe"');
-            super.send(announces ? text : text.replace(',"window":true', ''));
+            super.send(text);
         }
     }
 
@@ -156,12 +155,34 @@ async function setsInfo({using, listen, arrived, client}, node, announces) {
     });
 }
 
+async function keepsInfo({using, listen, arrived, client}, node) {
+    let subscribes = 0;
+
+    // Without `window`, a node announces none, like AWS.
+    class WebSocket extends client('ws') {
+        send(text) {
+            subscribes += text.includes('"subscribe"');
+            super.send(text.replace(',"window":true', ''));
+        }
+    }
+
+    await using(node, {WebSocket}, async (weir) => {
+        const got = listen(weir, '/unretained/aws', {presence: {id: 'ann'}});
+
+        await got.sub.ready;
+        got.sub.setInfo('typing');
+        await weir.publish('/unretained/aws', 1);
+        await arrived(got, 1);
+        same([subscribes, got.events, got.errors], [1, [1], []]);
+    });
+}
+
 module.exports = (tools) => ({
     ...options(tools),
     'setInfo() changes a member, and repeats or misses no event':
-        (node) => setsInfo(tools, node, true),
-    'setInfo() works with an older node':
-        (node) => setsInfo(tools, node, false),
+        (node) => setsInfo(tools, node),
+    'setInfo() sends nothing to a server like AWS':
+        (node) => keepsInfo(tools, node),
     async "a client and its subscriptions work in Vue's state"(node) {
         const {reactive, ref} = tools.client('vue');
 
