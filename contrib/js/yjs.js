@@ -112,7 +112,7 @@ export class WeirProvider {
         const session = new Session(this.#weir, this, {...this.#options,
             existed: this.#existed, author: () => this.#findAuthor()}, on);
         const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
-            {report: on.report, audience: (it) => session.setAudience(it)});
+            on.report);
         const timer = setInterval(() => this.#audit(), AUDIT_MS);
         const send = () => {
             this.#audit();

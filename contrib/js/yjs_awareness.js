@@ -13,10 +13,6 @@ import {channelSegment} from './weir.js';
 /** @import {Presence, Weir, WeirError} from './weir.js' */
 /** @import {Awareness} from 'y-protocols/awareness' */
 /**
- * @typedef {'current' | 'old' | 'unknown'} Audience With 'old', a provider of
- * 0.18.0 is present, which does not follow drafts.
- */
-/**
  * @typedef {object} Peer
  * @property {number} client The ID that it claims.
  * @property {number} id Its ID in the awareness, which differs from `client`
@@ -25,7 +21,7 @@ import {channelSegment} from './weir.js';
  * @property {any} [info]
  */
 
-const VERSION = 2; // 0.18.0 sends none
+const VERSION = 2; // a provider that finds none in a peer uses no drafts
 const INFO_BYTES_MAX = 1024;
 const PUBLISH_MS = 200;
 const EARLY_MAX = 128; // events that wait for their digests
@@ -60,7 +56,7 @@ export class Peers {
     #weir;
     #awareness;
     #origin;
-    #on;
+    #report;
     #subscription;
     /** @type {Map<string, Peer>} By user and claimed ID. */
     #peers = new Map();
@@ -80,15 +76,13 @@ export class Peers {
      * @param {Weir} weir
      * @param {string} channel
      * @param {{awareness: Awareness}} provider
-     * @param {object} on
-     * @param {(error: WeirError) => void} on.report
-     * @param {(audience: Audience) => void} on.audience
+     * @param {(error: WeirError) => void} report
      */
-    constructor(weir, channel, provider, on) {
+    constructor(weir, channel, provider, report) {
         this.#weir = weir;
         this.#awareness = provider.awareness;
         this.#origin = provider;
-        this.#on = on;
+        this.#report = report;
         this.#subscription = weir.subscribe(channel, {
             replay: {last: 0},
             presence:
@@ -101,13 +95,9 @@ export class Peers {
                     this.#visit = newVisit();
                     this.#subscription.setInfo(this.#info());
                     this.#remove(() => true);
-                    on.audience('unknown');
                 }
             },
-            onError: (error) => {
-                on.audience('unknown');
-                on.report(error);
-            },
+            onError: report,
         });
         this.#awareness.on('update', this.#onUpdate);
     }
@@ -176,7 +166,7 @@ export class Peers {
         } catch (/** @type {any} */ error) {
             if (!this.#failing && !this.#subscription.closed) {
                 this.#failing = true;
-                this.#on.report(error);
+                this.#report(error);
             }
         }
         this.#publishing = false;
@@ -190,8 +180,6 @@ export class Peers {
         const needed = providers ? this.#list(providers) : this.#listed;
 
         this.#listed = Boolean(providers);
-        this.#on.audience(!providers ? 'unknown'
-            : providers.every(({info}) => info.v) ? 'current' : 'old');
         if (needed) {
             this.#publishIfNeeded();
         }
@@ -253,8 +241,8 @@ export class Peers {
         if (this.#early.size > EARLY_MAX) {
             this.#early.delete([...this.#early.keys()][0]);
         }
-        peers.filter(({info}) => info.v ? info.digest === digest
-            : info.state === undefined).forEach((it) => this.#apply(it, event));
+        peers.filter(({info}) => info.digest === digest)
+            .forEach((it) => this.#apply(it, event));
     }
 
     /** @param {number} id */

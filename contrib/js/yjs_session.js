@@ -7,7 +7,6 @@ import {Writer} from './yjs_writer.js';
 
 /** @import {Doc} from 'yjs' */
 /** @import {Gap, Meta, State, Weir} from './weir.js' */
-/** @import {Audience} from './yjs_awareness.js' */
 /** @import {Status, WeirProvider} from './yjs.js' */
 /**
  * @typedef {object} Listeners
@@ -53,8 +52,6 @@ export class Session {
     #on;
     #store;
     #writer;
-    /** @type {Audience} */
-    #audience = 'unknown';
     /** @type {import('./weir.js').Subscription} */
     #subscription;
     #live = false;
@@ -111,18 +108,6 @@ export class Session {
 
     get saved() {
         return this.#queue?.length === 0 && this.#writes === 0;
-    }
-
-    /** @param {Audience} audience */
-    setAudience(audience) {
-        if (this.#audience !== audience) {
-            this.#audience = audience;
-            if (audience === 'old') {
-                this.#writer.retire();
-                this.#sendNext();
-                this.#compact(false);
-            }
-        }
     }
 
     /**
@@ -185,8 +170,7 @@ export class Session {
             this.#onLive();
         } else if (this.#loaded) {
             this.#apply();
-            if (value !== null && (meta.channel.includes(this.#store.writer) ||
-                value.draft && this.#audience === 'old')) {
+            if (value !== null && meta.channel.includes(this.#store.writer)) {
                 this.#compact(false);
             }
         }
@@ -328,7 +312,7 @@ export class Session {
             this.#queue?.length === 0 && !this.#writer.mustSeal) {
             return;
         }
-        const plain = last || !this.#queue || this.#audience !== 'current';
+        const plain = last || !this.#queue;
         const updates = this.#queue ?? this.#store.missing();
 
         this.#queue = [];
@@ -421,8 +405,7 @@ export class Session {
         }
         this.#compacting = true;
         try {
-            while (this.synced && (await this.#store.compact(publish, joined) ||
-                this.#audience === 'old' && await this.#store.share(publish))) {
+            while (this.synced && await this.#store.compact(publish, joined)) {
                 joined = false;
             }
         } catch (/** @type {any} */ error) {

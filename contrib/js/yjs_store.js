@@ -34,10 +34,9 @@
 // 5. It never removes a value of another version, and never merges one that it
 //    cannot decode.
 //
-// A draft has one part, and its ID ends in -d. After each write, the writer
-// stores a copy under the ID without -d. A provider that does not know drafts
-// reads only the copy. So while one is a member of CHANNEL/peers, writers use
-// no drafts, and repeat existing ones in a record.
+// A draft has one part, and its ID ends in -d. A stored document can also hold
+// a copy of a draft, under the ID without -d. The copy has the field `draft`,
+// and the same rules apply to it.
 //
 // 1. A writer drops content from a draft only after another draft or record
 //    with that content is acknowledged.
@@ -65,7 +64,6 @@ import {WeirError} from './weir.js';
  * @property {string[]} replaces
  * @property {boolean} applied It is complete, and the document contains it.
  * @property {boolean} draft
- * @property {boolean} [shared] A record repeats this draft; see share().
  * @property {boolean} [broken] It was reported as such.
  */
 
@@ -369,8 +367,7 @@ export class Store {
     }
 
     /**
-     * The provider of 0.18.0 ignores an overwrite, and may then remove the
-     * value. So the draft has a name that it skips, and a copy that it loads.
+     * Stores or overwrites a draft of this client.
      * @param {Publish} publish
      * @param {string} id
      * @param {Uint8Array} update
@@ -381,35 +378,7 @@ export class Store {
         if (++this.#draftWrites % MEASURE_DRAFTS === 0) {
             this.#bytesMax = SLACK_BYTES;
         }
-        await publish(`y-${id}-d-0`, value);
         await publish(`y-${id}-0`, value);
-    }
-
-    /**
-     * Stores a record that replaces drafts of this client, and their copies.
-     * @param {Publish} publish
-     * @param {Uint8Array} update
-     * @param {string[]} ids
-     */
-    seal(publish, update, ids) {
-        return this.write(publish, update,
-            ids.flatMap((id) => [`${id}-d`, id]));
-    }
-
-    /**
-     * Repeats other writers' drafts in a record, for a provider of 0.18.0 that
-     * may have missed an overwrite. Returns whether there were any.
-     * @param {Publish} publish
-     */
-    async share(publish) {
-        const drafts = this.#durable().filter(({id, shared}) =>
-            id.endsWith('-d') && !shared && !id.startsWith(this.writer));
-
-        if (drafts.length > 0) {
-            await this.write(publish, Y.mergeUpdates(drafts.map(join)));
-            drafts.forEach((it) => it.shared = true);
-        }
-        return drafts.length > 0;
     }
 
     /**

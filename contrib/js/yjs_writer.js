@@ -9,7 +9,7 @@
 // it replaces them, and the writer never uses their channels again.
 //
 // A writer takes a new channel for about 32 KB of updates. Each visit, or
-// return to a hidden tab, takes up to 13 channels, and a new document about 64.
+// return to a hidden tab, takes up to 10 channels, and a new document about 64.
 import * as Y from 'yjs';
 
 /** @import {Publish, Store} from './yjs_store.js' */
@@ -66,7 +66,7 @@ export class Writer {
             update =
                 Y.mergeUpdates([update, ...this.#drafts[i]?.updates ?? []]);
             if (update.length <= bytesMax) {
-                const id = this.#drafts[i]?.id ?? store.newId();
+                const id = this.#drafts[i]?.id ?? `${store.newId()}-d`;
 
                 this.#drafts.slice(0, i).forEach((it) => it.updates = []);
                 this.#drafts[i] = {id, updates: [update]};
@@ -91,7 +91,7 @@ export class Writer {
             await this.#store.write(publish, update);
         } else {
             this.#batches = 0;
-            await this.#store.seal(publish, update, drafts.map(({id}) => id));
+            await this.#store.write(publish, update, drafts.map(({id}) => id));
         }
     }
 }

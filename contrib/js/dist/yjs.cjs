@@ -76,7 +76,7 @@ function checkOptions(call, options, known) {
 // the user that the node has verified. An event names no verified user. It
 // counts if its digest is in the member's presence info.
 
-const VERSION$1 = 2; // 0.18.0 sends none
+const VERSION$1 = 2; // a provider that finds none in a peer uses no drafts
 const INFO_BYTES_MAX = 1024;
 const PUBLISH_MS = 200;
 const EARLY_MAX = 128; // events that wait for their digests
@@ -105,7 +105,7 @@ class Peers {
     #weir;
     #awareness;
     #origin;
-    #on;
+    #report;
     #subscription;
     #peers = new Map();
     #listed = true; // false if there are too many members
@@ -118,11 +118,11 @@ class Peers {
     // states again. So each connection is a visit with a number of its own.
     #visit = newVisit();
 
-    constructor(weir, channel, provider, on) {
+    constructor(weir, channel, provider, report) {
         this.#weir = weir;
         this.#awareness = provider.awareness;
         this.#origin = provider;
-        this.#on = on;
+        this.#report = report;
         this.#subscription = weir.subscribe(channel, {
             replay: {last: 0},
             presence:
@@ -135,13 +135,9 @@ class Peers {
                     this.#visit = newVisit();
                     this.#subscription.setInfo(this.#info());
                     this.#remove(() => true);
-                    on.audience('unknown');
                 }
             },
-            onError: (error) => {
-                on.audience('unknown');
-                on.report(error);
-            },
+            onError: report,
         });
         this.#awareness.on('update', this.#onUpdate);
     }
@@ -208,7 +204,7 @@ class Peers {
         } catch (/** @type {any} */ error) {
             if (!this.#failing && !this.#subscription.closed) {
                 this.#failing = true;
-                this.#on.report(error);
+                this.#report(error);
             }
         }
         this.#publishing = false;
@@ -221,8 +217,6 @@ class Peers {
         const needed = providers ? this.#list(providers) : this.#listed;
 
         this.#listed = Boolean(providers);
-        this.#on.audience(!providers ? 'unknown'
-            : providers.every(({info}) => info.v) ? 'current' : 'old');
         if (needed) {
             this.#publishIfNeeded();
         }
@@ -279,8 +273,8 @@ class Peers {
         if (this.#early.size > EARLY_MAX) {
             this.#early.delete([...this.#early.keys()][0]);
         }
-        peers.filter(({info}) => info.v ? info.digest === digest
-            : info.state === undefined).forEach((it) => this.#apply(it, event));
+        peers.filter(({info}) => info.digest === digest)
+            .forEach((it) => this.#apply(it, event));
     }
 
     #taken(id) {
@@ -410,10 +404,9 @@ class Ledger {
 // 5. It never removes a value of another version, and never merges one that it
 //    cannot decode.
 //
-// A draft has one part, and its ID ends in -d. After each write, the writer
-// stores a copy under the ID without -d. A provider that does not know drafts
-// reads only the copy. So while one is a member of CHANNEL/peers, writers use
-// no drafts, and repeat existing ones in a record.
+// A draft has one part, and its ID ends in -d. A stored document can also hold
+// a copy of a draft, under the ID without -d. The copy has the field `draft`,
+// and the same rules apply to it.
 //
 // 1. A writer drops content from a draft only after another draft or record
 //    with that content is acknowledged.
@@ -669,24 +662,7 @@ class Store {
         if (++this.#draftWrites % MEASURE_DRAFTS === 0) {
             this.#bytesMax = SLACK_BYTES;
         }
-        await publish(`y-${id}-d-0`, value);
         await publish(`y-${id}-0`, value);
-    }
-
-    seal(publish, update, ids) {
-        return this.write(publish, update,
-            ids.flatMap((id) => [`${id}-d`, id]));
-    }
-
-    async share(publish) {
-        const drafts = this.#durable().filter(({id, shared}) =>
-            id.endsWith('-d') && !shared && !id.startsWith(this.writer));
-
-        if (drafts.length > 0) {
-            await this.write(publish, Y.mergeUpdates(drafts.map(join)));
-            drafts.forEach((it) => it.shared = true);
-        }
-        return drafts.length > 0;
     }
 
     async write(publish, update, replaces) {
@@ -807,7 +783,7 @@ class Store {
 // it replaces them, and the writer never uses their channels again.
 //
 // A writer takes a new channel for about 32 KB of updates. Each visit, or
-// return to a hidden tab, takes up to 13 channels, and a new document about 64.
+// return to a hidden tab, takes up to 10 channels, and a new document about 64.
 
 const DRAFT_BYTES = [512, 4 << 10, 32 << 10];
 const PLAIN_BATCHES = 6; // so few take no more channels than drafts would
@@ -851,7 +827,7 @@ class Writer {
             update =
                 Y.mergeUpdates([update, ...this.#drafts[i]?.updates ?? []]);
             if (update.length <= bytesMax) {
-                const id = this.#drafts[i]?.id ?? store.newId();
+                const id = this.#drafts[i]?.id ?? `${store.newId()}-d`;
 
                 this.#drafts.slice(0, i).forEach((it) => it.updates = []);
                 this.#drafts[i] = {id, updates: [update]};
@@ -872,7 +848,7 @@ class Writer {
             await this.#store.write(publish, update);
         } else {
             this.#batches = 0;
-            await this.#store.seal(publish, update, drafts.map(({id}) => id));
+            await this.#store.write(publish, update, drafts.map(({id}) => id));
         }
     }
 }
@@ -908,7 +884,6 @@ class Session {
     #on;
     #store;
     #writer;
-    #audience = 'unknown';
     #subscription;
     #live = false;
     #verified = false; // the namespace has keep = latest
@@ -953,17 +928,6 @@ class Session {
 
     get saved() {
         return this.#queue?.length === 0 && this.#writes === 0;
-    }
-
-    setAudience(audience) {
-        if (this.#audience !== audience) {
-            this.#audience = audience;
-            if (audience === 'old') {
-                this.#writer.retire();
-                this.#sendNext();
-                this.#compact(false);
-            }
-        }
     }
 
     interrupted() {
@@ -1013,8 +977,7 @@ class Session {
             this.#onLive();
         } else if (this.#loaded) {
             this.#apply();
-            if (value !== null && (meta.channel.includes(this.#store.writer) ||
-                value.draft && this.#audience === 'old')) {
+            if (value !== null && meta.channel.includes(this.#store.writer)) {
                 this.#compact(false);
             }
         }
@@ -1152,7 +1115,7 @@ class Session {
             this.#queue?.length === 0 && !this.#writer.mustSeal) {
             return;
         }
-        const plain = last || !this.#queue || this.#audience !== 'current';
+        const plain = last || !this.#queue;
         const updates = this.#queue ?? this.#store.missing();
 
         this.#queue = [];
@@ -1231,8 +1194,7 @@ class Session {
         }
         this.#compacting = true;
         try {
-            while (this.synced && (await this.#store.compact(publish, joined) ||
-                this.#audience === 'old' && await this.#store.share(publish))) {
+            while (this.synced && await this.#store.compact(publish, joined)) {
                 joined = false;
             }
         } catch (/** @type {any} */ error) {
@@ -1343,7 +1305,7 @@ class WeirProvider {
         const session = new Session(this.#weir, this, {...this.#options,
             existed: this.#existed, author: () => this.#findAuthor()}, on);
         const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
-            {report: on.report, audience: (it) => session.setAudience(it)});
+            on.report);
         const timer = setInterval(() => this.#audit(), AUDIT_MS);
         const send = () => {
             this.#audit();

@@ -2,7 +2,7 @@
 // Five editors make random edits on three nodes with a window of one second,
 // while nodes are killed and editors go offline or crash. STEPS sets the length
 // of the run. With `faulty`, listeners throw, and a page's local database is
-// outdated or another tab's. With `mixed`, a provider of 0.18.0 comes and goes.
+// outdated or another tab's. With `mixed`, a provider of 0.21.0 comes and goes.
 'use strict';
 
 const assert = require('assert');

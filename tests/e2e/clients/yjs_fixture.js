@@ -3,7 +3,6 @@
 'use strict';
 
 const assert = require('assert/strict');
-const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
 const {Editor, SETTINGS, closeAll, load} = require('./yjs_world');
 
@@ -31,13 +30,8 @@ async function join(options) {
     bob.text.delete(0, 6);
     await bob.type('end');
     const reader = await join({readOnly: true});
-    const values = await tap.until(async () => {
-        const all = Object.fromEntries([...(await reader.stored()).values]
-            .map(([channel, value]) => [channel.split('/').at(-1), value]));
-
-        return Object.keys(all).every((name) =>
-            all[name].data === all[name.replace('-d-0', '-0')]?.data) && all;
-    }, 'a copy of each draft');
+    const values = Object.fromEntries([...(await reader.stored()).values]
+        .map(([channel, value]) => [channel.split('/').at(-1), value]));
 
     assert(bob.sent.at(-1).draft, 'the last edit is not in a draft');
     console.log(JSON.stringify({text: String(bob.text), values}, null, 1));

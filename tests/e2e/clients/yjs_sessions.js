@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// More cases like those of yjs.js: drafts, the provider of 0.18.0, listeners
+// More cases like those of yjs.js: drafts, the provider of 0.21.0, listeners
 // that throw, and users who claim another's cursor.
 'use strict';
 
@@ -51,18 +51,6 @@ async function typist(options) {
         await editor.type('a');
     }
     return editor;
-}
-
-// The editor's next sessions see no provider of 0.18.0, as in a partition.
-function overlookOld({weir}) {
-    const {subscribe} = weir;
-
-    weir.subscribe = (channel, rest) => subscribe(channel, {...rest,
-        onPresence: rest.onPresence && ((presence) => {
-            const members = presence.members.filter(({info}) => info.v);
-
-            rest.onPresence({count: members.length, members});
-        })});
 }
 
 test('edits are stored whichever listener throws', async () => {
@@ -127,11 +115,21 @@ test('long typing reuses its channels, and leaves no draft', async () => {
         await ann.type('x'.repeat(50 * i + 1), 20);
         await assertStored(ann);
     }
-    assert.equal(channels.size, 7); // three drafts with copies, and a record
+    assert.equal(channels.size, 4); // three drafts and a record
     await bob.shows(String(ann.text));
     ann.provider.destroy();
     await tap.until(async () => (await drafts(await join())).length === 0,
         'the removal of the drafts');
+    await assertStored(ann);
+});
+
+test('a writer uses drafts in a crowd too', async () => {
+    room = '/crowd/drafts';
+    const [bob, ann] = [await join(), await typist()];
+
+    await ann.type('b', 20);
+    assert(ann.sent.at(-1).draft);
+    await bob.shows(String(ann.text));
     await assertStored(ann);
 });
 
@@ -150,7 +148,7 @@ test('compaction takes a draft only after eight days', async () => {
     const ann = await typist();
 
     ann.die();
-    for (const [days, left] of [[7.9, 2], [8.1, 0]]) {
+    for (const [days, left] of [[7.9, 1], [8.1, 0]]) {
         const bob = new Editor([node], room);
 
         bob.age = (value) => value?.draft ? days * DAY_MS : 0;
@@ -186,7 +184,6 @@ test('a repeated write that arrives late overwrites no edit', async () => {
         await tap.until(() => ann.provider.saved, 'saved');
         await ann.type('c', 10);
         await ann.weir.publish(late.channel, late.value);
-        await ann.weir.publish(late.channel.replace('-d-', '-'), late.value);
         await assertStored(ann);
     }
 });
@@ -320,9 +317,24 @@ for (const file of fs.readdirSync(FIXTURES)) {
         await assertStored({text: text + 'z'.repeat(80)});
         assert.deepEqual(ann.errors, []);
     });
+
+    test(`the drafts and copies in ${file} are replaced later`, async () => {
+        const ann = new Editor([node], room, {connect: false});
+
+        await Promise.all(Object.entries(values).map(
+            ([name, value]) => ann.weir.publish(`${room}/${name}`, value)));
+        ann.age = (value) => value?.draft ? 8.1 * DAY_MS : 0;
+        ann.provider.connect();
+        await ann.provider.flush();
+        await ann.type('x'.repeat(200000));
+        ann.text.delete(text.length, 200000);
+        await tap.until(async () => (await ann.stored()).count === 1,
+            'the snapshot');
+        await assertStored({text});
+    });
 }
 
-test('0.18.0: each provider opens what the other has stored', async () => {
+test('0.21.0: each provider opens what the other has stored', async () => {
     const old = await join({old: true});
 
     await old.type('o'.repeat(300000));
@@ -336,7 +348,7 @@ test('0.18.0: each provider opens what the other has stored', async () => {
     await assertStored(ann, {old: true});
 });
 
-test('0.18.0: both edit and compact at once, and share cursors', async () => {
+test('0.21.0: both edit and compact at once, and share cursors', async () => {
     const both = [await typist(), await join({old: true})];
     const [ann, old] = both;
     let {length} = ann.text;
@@ -363,28 +375,22 @@ test('0.18.0: both edit and compact at once, and share cursors', async () => {
     assert.deepEqual([...ann.errors, ...old.errors], []);
 });
 
-test('0.18.0: its compaction keeps an overwrite that it missed', async () => {
-    (await typist()).provider.destroy();
-    const ann = new Editor([node], room, {connect: false});
-    const old = await join({old: true});
+test('0.21.0: each provider follows the drafts of the other', async () => {
+    const both = [await typist(), await typist({old: true})];
 
-    overlookOld(ann);
-    ann.provider.connect();
-    await ann.type('a', 15);
-    ann.die();
-    await old.type('a', 64);
-    const text = 'a'.repeat(ann.text.length + 64);
-
-    await tap.until(async () => (await drafts(old))
-        .filter(({data}) => data === ann.sent.at(-1).data).length === 1,
-    'the removal of the copy');
-    assert(old.text.length < text.length);
-    await assertStored({text});
-    await join();
-    await old.shows(text);
+    for (const [writer, reader] of [both, both.toReversed()]) {
+        await writer.type('b', 20);
+        assert(writer.sent.at(-1).draft);
+        await reader.shows(String(writer.text));
+    }
+    both.forEach(({provider}) => provider.destroy());
+    await tap.until(async () => (await drafts(await join())).length === 0,
+        'the removal of the drafts and copies');
+    await assertStored(both[0]);
+    await assertStored(both[0], {old: true});
 });
 
-test('0.18.0: both providers and faulty pages on three failing nodes',
+test('0.21.0: both providers and faulty pages on three failing nodes',
     () => cluster.run({steps: 400, faulty: true, mixed: true}));
 
 (async () => {
@@ -392,7 +398,7 @@ test('0.18.0: both providers and faulty pages on three failing nodes',
     const hasOld = await loadOld();
 
     for (const [i, [name, body]] of cases.entries()) {
-        if (name.startsWith('0.18.0') && !hasOld) {
+        if (name.startsWith('0.21.0') && !hasOld) {
             tap.report(`${name} # SKIP the git history is missing`);
         } else if (name.match(process.argv[2] ?? '')) {
             room = `/docs/room-${i}`;

@@ -11,7 +11,7 @@ const {project} = require('./example');
 const tap = require('./tap');
 
 const SETTINGS = 'namespace "docs" { keep = latest; presence = true }';
-const RELEASE_0_18 = 'be46bc5b';
+const RELEASE = '1fc53e2b'; // 0.21.0
 const FAULT = new Error('a planted fault of the application');
 const lib = {};
 const editors = new Set();
@@ -30,11 +30,11 @@ async function load() {
     console.error = (...args) => args.includes(FAULT) || error(...args);
 }
 
-// Loads the client and provider of 0.18.0. Returns false without the history.
+// Loads the client and provider of 0.21.0. Returns false without the history.
 async function loadOld() {
     const dir = project(['yjs', 'y-protocols']);
     const {status, stdout} = spawnSync('git', ['-C', `${__dirname}/../../..`,
-        'archive', `${RELEASE_0_18}:contrib/js`]);
+        'archive', `${RELEASE}:contrib/js`]);
 
     if (status === 0) {
         execFileSync('tar', ['-x', '-C', dir], {input: stdout});
