@@ -3,8 +3,7 @@
 // channels of ai_stream.js, so any backend instance can serve any request.
 
 import {generateId} from 'ai';
-import {HEARTBEAT_MS, StreamWriter, chatChannels, textLength}
-    from './ai_stream.js';
+import {HEARTBEAT_MS, StreamWriter, chatChannels} from './ai_stream.js';
 import {checkOptions} from './options.js';
 import {WeirError, channelSegment} from './weir.js';
 
@@ -63,7 +62,7 @@ class Producer {
         const {id = this.id, parts = []} = this.#continued ?? {};
 
         this.#outcome = {status: 'finished', messageId: id,
-            partsBefore: parts.length, textLength: textLength(parts)};
+            partsBefore: parts.length};
     }
 
     // Returns the ID of the answer to read, which may be another producer's.
@@ -267,9 +266,7 @@ class Producer {
             outcome.messageId = chunk.messageId || outcome.messageId;
             return {...chunk, messageId: outcome.messageId};
         }
-        if (chunk.type === 'text-delta') {
-            outcome.textLength += chunk.delta.length;
-        } else if (chunk.type === 'error' ||
+        if (chunk.type === 'error' ||
             chunk.type === 'abort' && outcome.status !== 'stopped') {
             outcome.status = 'failed';
         }

@@ -33,8 +33,6 @@ import {WeirError, channelSegment} from './weir.js';
  * @property {'finished' | 'stopped' | 'failed'} status
  * @property {string} messageId
  * @property {number} partsBefore How many parts the message had at the start.
- * @property {number} textLength Of the whole message at the end. Only pages
- *     of 0.18.0 read it.
  */
 
 // A character takes at most 4 bytes in a publish, and an event has 240 KB.
@@ -77,12 +75,6 @@ export function chatChannels({weir, user, namespace = 'ai'}, chatId) {
     const root = `/${namespace}/${channelSegment(user)}`;
 
     return {chat: `${root}/${channelSegment(chatId)}`, stop: `${root}/stop`};
-}
-
-/** @param {UIMessage['parts']} parts */
-export function textLength(parts) {
-    return parts.reduce((sum, part) =>
-        sum + (part.type === 'text' ? part.text.length : 0), 0);
 }
 
 // Writes a stream. Only one publish is in flight, because that is the order

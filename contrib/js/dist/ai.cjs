@@ -59,11 +59,6 @@ function chatChannels({weir, user, namespace = 'ai'}, chatId) {
     return {chat: `${root}/${weir_cjs.channelSegment(chatId)}`, stop: `${root}/stop`};
 }
 
-function textLength(parts) {
-    return parts.reduce((sum, part) =>
-        sum + (part.type === 'text' ? part.text.length : 0), 0);
-}
-
 // Writes a stream. Only one publish is in flight, because that is the order
 // that survives a retry on another node. Values that arrive meanwhile share the
 // next event, so a slow or paced connection gets fewer, larger events.
@@ -927,7 +922,7 @@ class Producer {
         const {id = this.id, parts = []} = this.#continued ?? {};
 
         this.#outcome = {status: 'finished', messageId: id,
-            partsBefore: parts.length, textLength: textLength(parts)};
+            partsBefore: parts.length};
     }
 
     // Returns the ID of the answer to read, which may be another producer's.
@@ -1113,9 +1108,7 @@ class Producer {
             outcome.messageId = chunk.messageId || outcome.messageId;
             return {...chunk, messageId: outcome.messageId};
         }
-        if (chunk.type === 'text-delta') {
-            outcome.textLength += chunk.delta.length;
-        } else if (chunk.type === 'error' ||
+        if (chunk.type === 'error' ||
             chunk.type === 'abort' && outcome.status !== 'stopped') {
             outcome.status = 'failed';
         }

@@ -310,7 +310,7 @@ module.exports = {
         pages.forEach((it) => equal(plain(it.messages), plain(world.saved)));
     },
 
-    async 'pages and backends of 0.18.0 share a chat with new ones'(world) {
+    async 'pages and backends of 0.21.0 share a chat with new ones'(world) {
         const pages = [world.page(), world.page({adapter: lib.released})];
 
         for (const backend of [lib.released, lib]) {

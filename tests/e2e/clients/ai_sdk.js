@@ -451,7 +451,7 @@ async function runCase(body) {
 async function main() {
     await start();
     for (const [name, body] of Object.entries(CASES)) {
-        if (name.includes('0.18.0') && !lib.released) {
+        if (name.includes('0.21.0') && !lib.released) {
             tap.report(`${name} # SKIP the git history is missing`);
         } else if (name.includes(process.argv[2] ?? '')) {
             await tap.run(name, () => runCase(body));

@@ -20,7 +20,7 @@ const MODES = '[API_KEY, OPENID_CONNECT]';
 const nodes = [new Node(), new Node(), new Node()];
 const lib = {};
 const TOP = path.join(__dirname, '../../..');
-const RELEASE = 'be46bc5b'; // 0.18.0
+const RELEASE = '1fc53e2b'; // 0.21.0
 const GUIDE = fs.readFileSync(`${TOP}/doc/build/ai-sdk.md`, 'utf8');
 const saveTurn = vm.runInThisContext(
     `(${GUIDE.match(/^function saveTurn.*?^}/ms)[0]})`);
@@ -34,7 +34,7 @@ function save(name, text) {
     return file;
 }
 
-// AI_SDK=7 selects that version. `lib.released` is the client of 0.18.0, unless
+// AI_SDK=7 selects that version. `lib.released` is the client of 0.21.0, unless
 // the source tree has no history.
 async function load(version = process.env.AI_SDK) {
     const dir = project(['weir-client', 'ai', '@ai-sdk/react', 'ws'],
