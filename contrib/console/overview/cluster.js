@@ -4,7 +4,7 @@
 
 import {badge, banner, count, duration, el, empty, link, live, none, plural,
     tiles} from '../kit/kit.js';
-import {capacityTable, isOlder, latencyText, linkTable, nodeDetail, nodeTable}
+import {capacityTable, latencyText, linkTable, nodeDetail, nodeTable}
     from './nodes.js';
 import {plots} from './plot.js';
 import {POLL_MS, record, reporters, steps} from './samples.js';
@@ -119,8 +119,7 @@ function totals(stats, step) {
     return tiles([
         {label: 'Nodes alive', value: `${alive} of ${members.length}`,
             tone: alive < members.length ? 'bad' : 'plain',
-            note: [`Version ${versions.sort().join(', ')}`,
-                members.some((one) => isOlder(stats, one)) && ' and older']},
+            note: `Version ${versions.sort().join(', ')}`},
         {label: 'Connections', value: count(gauge('connections_open')),
             note: `${count(gauge('websockets_open'))} WebSocket, ${count(
                 Math.max(0, gauge('connections_open') -

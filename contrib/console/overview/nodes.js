@@ -20,24 +20,12 @@ export function latencyText(ms) {
 }
 
 /**
- * @param {Stats} stats
- * @param {Member} member
- * @returns {boolean} Whether its release cannot report.
- */
-export function isOlder({missing}, member) {
-    return missing.some(({node, reason}) =>
-        node === member.node && reason === 'unsupported');
-}
-
-/**
- * @param {Stats} stats
  * @param {Member} member
  * @returns {Content}
  */
-function state(stats, member) {
+function state(member) {
     const trouble = member.responded ? member.readiness !== 'ok' && 'not ready'
-        : member.state === 'alive' &&
-            (isOlder(stats, member) ? 'older release' : 'no response');
+        : member.state === 'alive' && 'no response';
 
     return [badge(member.state, TONES[member.state]), ' ',
         trouble && badge(trouble, 'warn'),
@@ -93,7 +81,7 @@ export function nodeTable(stats) {
                 one.self && badge('this node'),
                 el('small', 'below', [one.responded && one.host, one.address]
                     .filter(Boolean).join(' · '))]},
-            {title: 'State', cell: (one) => state(stats, one)},
+            {title: 'State', cell: (one) => state(one)},
             {title: 'Replication', cell: (one) => lagText(behind(stats, one))},
             reported('Version', ({version}) => version, false),
             reported('Uptime', (one) => duration(one.uptime_ms)),
@@ -189,7 +177,7 @@ export function nodeDetail(stats, one) {
 
     return el('div', 'pair', card('Node', facts([
         ['ID', copyable(one.node, 'Node ID')],
-        ['State', state(stats, one)],
+        ['State', state(one)],
         ['Replication', lagText(behind(stats, one))],
         one.responded && ['Host', one.host],
         one.responded && ['Version', one.version],
@@ -224,7 +212,7 @@ function capacityUse({unit, used: value, limit, expires_ms: expires}) {
  * @returns {Content}
  */
 export function capacityTable({capacity, capacity_omitted: omitted}) {
-    return capacity !== undefined && card('Capacity', table({
+    return card('Capacity', table({
         label: 'Capacity',
         rows: capacity,
         key: ({resource, name}) => `${resource} ${name}`,

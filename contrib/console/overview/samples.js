@@ -48,7 +48,7 @@
  * @property {Peer[]} peers
  * @property {Source[]} sources
  * @property {number} [sources_omitted]
- * @property {Capacity[]} [capacity] An older release has none.
+ * @property {Capacity[]} capacity
  * @property {number} [capacity_omitted]
  */
 /**
@@ -166,7 +166,7 @@ export function between(before, after, id) {
     const bounds = after.latency_bounds_ms;
 
     return {
-        // A node of an older release may lack the counter.
+        // During an upgrade, a node may lack a new counter.
         rate: (name) => pairs.length === 0 ? null : sum(pairs.map(
             ({old, one}) => (one.counters[name] - old.counters[name]) * 1000 /
                 (one.uptime_ms - old.uptime_ms) || 0)),

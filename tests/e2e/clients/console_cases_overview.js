@@ -131,19 +131,18 @@ exports.healthy = {
         forgive(page, /ERR_FAILED/);
     },
 
-    async 'a node of an older release is called that'({world, asMonitor}) {
+    async 'a node that does not report is marked'({world, asMonitor}) {
         const page = await asMonitor('#/apis');
         const {id} = world.nodes[1];
 
         await alter(page, STATS, (stats) => {
             stats.nodes.find(({node}) => node === id).responded = false;
-            stats.missing = [{node: id, reason: 'unsupported'}];
+            stats.missing = [{node: id, reason: 'unlinked'}];
         });
         await follow(page.locator('#pages'), 'Cluster');
-        await rows(page, 'Nodes').getByText('older release').waitFor();
-        await page.getByText(/^Version .* and older$/).waitFor();
+        await rows(page, 'Nodes').getByText('no response').waitFor();
         await follow(page.locator('#pages'), 'Sources');
-        await page.getByText(`${id.slice(0, 8)} (older release)`).waitFor();
+        await page.getByText(`${id.slice(0, 8)} (no link)`).waitFor();
     },
 
     async 'APIs are sorted by name, and equal names are told apart'(
