@@ -49,8 +49,7 @@ export interface Options {
      * keeps waiting. The default is 5, but only connect() then rejects during
      * the first 30 seconds in which the function returns no key. */
     apiKeyTries?: number;
-    /** The WebSocket class. Before Node 22, pass the one from "ws", unless the
-     * client uses only HTTP. */
+    /** Replaces the platform's WebSocket class. */
     WebSocket?: unknown;
     fetch?: typeof fetch;
     onState?(state: State, detail: StateDetail): void;

@@ -69,8 +69,6 @@ const UNAUTHORIZED = 'UnauthorizedException';
 const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
     'ServiceUnavailable', 'ServiceUnavailableException'];
 
-const CLASS = Symbol.for('weir-client.class');
-
 // Class fields would add every member to every error.
 const ErrorWithMembers = Error;
 
@@ -84,21 +82,6 @@ class WeirError extends ErrorWithMembers {
         this.name = 'WeirError';
         this.errorType = errorType;
         Object.assign(this, members);
-    }
-
-    get [CLASS]() {
-        return 'WeirError';
-    }
-
-    static [Symbol.hasInstance](value) {
-        const {prototype} = this;
-
-        if (prototype === WeirError.prototype) {
-            return typeof value?.[CLASS] === 'string';
-        }
-        return prototype === ApiKeyRefusedError.prototype
-            ? value?.[CLASS] === prototype[CLASS]
-            : super[Symbol.hasInstance](value);
     }
 
     static from(errors, members) {
@@ -115,10 +98,6 @@ class ApiKeyRefusedError extends WeirError {
     constructor(message = 'the application has no credential') {
         super('ApiKeyError', message, {again: false});
         this.name = 'ApiKeyRefusedError';
-    }
-
-    get [CLASS]() {
-        return 'ApiKeyRefusedError';
     }
 }
 

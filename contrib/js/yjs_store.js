@@ -87,16 +87,11 @@ const UPLOAD_MS_MAX = 30 * 60000;
 const ABANDONED_MS = 8 * 24 * 60 * 60000;
 const ACTIVE_MS = 5 * 60000;
 
-const NodeBuffer = globalThis.Buffer; // Node 18's atob() takes seconds for 5 MB
-
 /** @param {number} bound */
 const randomBelow = (bound) => Math.floor(Math.random() * bound);
 
 /** @param {Uint8Array} bytes */
 function toBase64(bytes) {
-    if (NodeBuffer) {
-        return NodeBuffer.from(bytes).toString('base64');
-    }
     let text = '';
 
     for (let at = 0; at < bytes.length; at += 4096) {
@@ -108,9 +103,6 @@ function toBase64(bytes) {
 
 /** @param {string} base64 */
 function fromBase64(base64) {
-    if (NodeBuffer) {
-        return NodeBuffer.from(base64, 'base64');
-    }
     const text = atob(base64);
 
     return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));

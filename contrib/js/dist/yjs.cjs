@@ -6,7 +6,7 @@ Object.defineProperty(exports, '__esModule', { value: true });
 
 var awareness = require('y-protocols/awareness');
 var Y = require('yjs');
-var weir_cjs = require('./weir.cjs');
+var weir_js = require('../weir.js');
 
 // Checks the names of options, for the client and all its adapters. A call that
 // ignored a misspelled option would do something else than its caller asked.
@@ -86,7 +86,7 @@ const newAlias = () => 2 ** 32 + newVisit(); // Yjs's own IDs have 32 bits
 
 const isCount = (n) => Number.isSafeInteger(n) && n >= 0;
 
-const digestOf = ({client, clock, state}) => weir_cjs.channelSegment(
+const digestOf = ({client, clock, state}) => weir_js.channelSegment(
     JSON.stringify([client, clock, state], (_, value) =>
         value && typeof value === 'object' && !Array.isArray(value)
             ? Object.fromEntries(
@@ -440,14 +440,9 @@ const UPLOAD_MS_MAX = 30 * 60000;
 const ABANDONED_MS = 8 * 24 * 60 * 60000;
 const ACTIVE_MS = 5 * 60000;
 
-const NodeBuffer = globalThis.Buffer; // Node 18's atob() takes seconds for 5 MB
-
 const randomBelow = (bound) => Math.floor(Math.random() * bound);
 
 function toBase64(bytes) {
-    if (NodeBuffer) {
-        return NodeBuffer.from(bytes).toString('base64');
-    }
     let text = '';
 
     for (let at = 0; at < bytes.length; at += 4096) {
@@ -458,9 +453,6 @@ function toBase64(bytes) {
 }
 
 function fromBase64(base64) {
-    if (NodeBuffer) {
-        return NodeBuffer.from(base64, 'base64');
-    }
     const text = atob(base64);
 
     return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
@@ -553,7 +545,7 @@ class Store {
         try {
             read();
         } catch (cause) {
-            this.#report(new weir_cjs.WeirError('UnreadableUpdate', `record ${id} is ` +
+            this.#report(new weir_js.WeirError('UnreadableUpdate', `record ${id} is ` +
                 'invalid or needs a newer weir-client, so edits may be missing',
             {cause}));
             this.damaged = true;
@@ -865,10 +857,10 @@ const EMPTY_MS = 2000; // a node that catches up can briefly lack every record
 const USER = Symbol.for('weir-client.user');
 
 const closedError = () =>
-    new weir_cjs.WeirError('Closed', 'the provider is disconnected');
+    new weir_js.WeirError('Closed', 'the provider is disconnected');
 
 const reason = (error) =>
-    error.cause instanceof weir_cjs.WeirError ? error.cause : error;
+    error.cause instanceof weir_js.WeirError ? error.cause : error;
 
 const askedMs = (error) => Math.min(error.retryAfterMs ?? 0, 2 ** 30);
 
@@ -987,7 +979,7 @@ class Session {
         this.#live = this.existed = false;
         this.#queue = null;
         this.#on.change();
-        this.#on.end(new weir_cjs.WeirError('DocumentErased',
+        this.#on.end(new weir_js.WeirError('DocumentErased',
             `${this.#provider.roomname} was erased, or has expired because ` +
             'its namespace sets age_max'));
     }
@@ -1022,7 +1014,7 @@ class Session {
             this.#on.change();
         } else if (gap.reason !== 'erased') {
             this.#store.damaged = true;
-            this.#on.report(new weir_cjs.WeirError('Gap', `${this.#provider.roomname} ` +
+            this.#on.report(new weir_js.WeirError('Gap', `${this.#provider.roomname} ` +
                 `may lack edits (${gap.reason})`, {gap}));
         }
     }
@@ -1059,7 +1051,7 @@ class Session {
         ).then(() => false, (error) => error.status === 400 &&
             error.message.includes('keep = latest') || Promise.reject(error)));
         if (!this.#verified) {
-            throw new weir_cjs.WeirError('WrongNamespace', 'the namespace of ' +
+            throw new weir_js.WeirError('WrongNamespace', 'the namespace of ' +
                 `${roomname} needs the setting keep = latest`);
         }
     }
@@ -1076,7 +1068,7 @@ class Session {
         const broken = this.#store.nextBroken();
 
         if (broken) {
-            this.#on.report(new weir_cjs.WeirError('Gap', `${roomname} may lack ` +
+            this.#on.report(new weir_js.WeirError('Gap', `${roomname} may lack ` +
                 `edits: record ${broken.id} has lost parts`));
         }
         // Updates from elsewhere that waited for these get our origin too.

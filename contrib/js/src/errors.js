@@ -20,8 +20,6 @@ export const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
  * @property {number} [code] The close code of a WebSocket.
  */
 
-const CLASS = Symbol.for('weir-client.class');
-
 // Class fields would add every member to every error.
 /** @type {new (message: string) => Omit<Error, 'cause'> & Members} */
 const ErrorWithMembers = Error;
@@ -43,27 +41,6 @@ export class WeirError extends ErrorWithMembers {
         Object.assign(this, members);
     }
 
-    get [CLASS]() {
-        return 'WeirError';
-    }
-
-    /**
-     * A program that uses both import and require() can have two copies of
-     * these classes, and each accepts the errors of the other.
-     * @param {any} value
-     * @returns {boolean}
-     */
-    static [Symbol.hasInstance](value) {
-        const {prototype} = this;
-
-        if (prototype === WeirError.prototype) {
-            return typeof value?.[CLASS] === 'string';
-        }
-        return prototype === ApiKeyRefusedError.prototype
-            ? value?.[CLASS] === prototype[CLASS]
-            : super[Symbol.hasInstance](value);
-    }
-
     /**
      * @param {Partial<api.WeirError>[] | undefined} errors
      * @param {Members} [members]
@@ -83,10 +60,6 @@ export class ApiKeyRefusedError extends WeirError {
     constructor(message = 'the application has no credential') {
         super('ApiKeyError', message, {again: false});
         this.name = 'ApiKeyRefusedError';
-    }
-
-    get [CLASS]() {
-        return 'ApiKeyRefusedError';
     }
 }
 

@@ -6,9 +6,9 @@ const {deepStrictEqual: equal} = require('assert');
 const fs = require('fs');
 const path = require('path');
 const {execFileSync, spawn} = require('child_process');
-const {SDK_7, nodes, start, token} = require('./ai_world');
+const {nodes, start, token} = require('./ai_world');
 const chromium = require('./browser');
-const {NODE_OPTIONS, project, startExample} = require('./example');
+const {project, startExample} = require('./example');
 const {freePort} = require('./ports');
 const tap = require('./tap');
 const {program, stopAll} = require('./weir');
@@ -68,7 +68,7 @@ async function completes() {
 
 async function testExample() {
     await tap.run('the example runs with a node of its own', async () => {
-        const example = await startExample('chat', {}, SDK_7);
+        const example = await startExample('chat');
 
         await begins(example.url);
         await stops();
@@ -77,7 +77,7 @@ async function testExample() {
     await start();
     const example = await startExample('chat', {
         WEIR_URLS: nodes.map(({url}) => url).join(),
-        WEIR_API_KEY: nodes[0].key, WEIR_PAGE_KEY: token('guest')}, SDK_7);
+        WEIR_API_KEY: nodes[0].key, WEIR_PAGE_KEY: token('guest')});
 
     await tap.run('a second device shows the question and the answer',
         () => begins(example.url));
@@ -120,8 +120,8 @@ async function startGuide() {
     const packages = (script) => script.match(/install ([^\\\n]*)/)[1]
         .replace(/@\d+/g, '').trim().split(' ');
     const cwd = project(
-        ['weir-client', ...[tokens.prepare, prepare].flatMap(packages)], SDK_7);
-    const options = {cwd, env: {...process.env, NODE_OPTIONS, WEIR_DOC: TOP}};
+        ['weir-client', ...[tokens.prepare, prepare].flatMap(packages)]);
+    const options = {cwd, env: {...process.env, WEIR_DOC: TOP}};
     const shell = (script) => ['-ec', `npm() { :; }
         npx() { "$clients/node_modules/.bin/$@" --log-level=error; }
         node() { exec '${process.execPath}' "$@"; }

@@ -17,8 +17,9 @@ process.on('unhandledRejection', (error) => {
     throw error;
 });
 
-globalThis.WebSocket = socket === 'ws' ? client('ws')
-    : globalThis.WebSocket || client('undici').WebSocket;
+if (socket === 'ws') {
+    globalThis.WebSocket = client('ws');
+}
 const {Amplify} = client(library);
 const {events} = client(`${library}/data`);
 const old = library === 'aws-amplify-old';

@@ -12,7 +12,6 @@ const {once} = require('events');
 const {program} = require('./weir');
 
 const CONTRIB = path.join(__dirname, '../../../contrib');
-const NODE_OPTIONS = `--require "${__dirname}/global_websocket.js"`;
 
 // Returns a directory that is removed when the test ends. `aliases` has the names
 // under which other versions of the packages are installed.
@@ -45,17 +44,16 @@ function copyFiles(from, to) {
 }
 
 // Runs an example's start script, with the packages that it declares.
-async function startExample(name, env = {}, aliases = {}) {
+async function startExample(name, env = {}) {
     const source = path.join(CONTRIB, 'examples', name);
     const {dependencies, scripts} = require(path.join(source, 'package.json'));
-    const cwd = path.join(project(Object.keys(dependencies), aliases), name);
+    const cwd = path.join(project(Object.keys(dependencies)), name);
 
     copyFiles(path.dirname(source), path.dirname(cwd));
     copyFiles(source, cwd);
     const child = spawn(process.execPath, scripts.start.split(' ').slice(1), {
         cwd,
-        env: {...process.env, NODE_OPTIONS, WEIR: path.resolve(program),
-            PORT: 0, ...env},
+        env: {...process.env, WEIR: path.resolve(program), PORT: 0, ...env},
     });
     const ended = once(child, 'exit');
     let errors = '';
@@ -73,4 +71,4 @@ async function startExample(name, env = {}, aliases = {}) {
     }};
 }
 
-module.exports = {NODE_OPTIONS, project, startExample};
+module.exports = {project, startExample};

@@ -6,33 +6,10 @@
 
 const assert = require('node:assert');
 const {randomUUID} = require('node:crypto');
-const {WebSocket} = require('ws');
 
 const [url, apiKey, ...ways] = process.argv.slice(2);
 const [loadClient, loadAdapter, loadPeer] =
     ways.map((way) => way === 'require' ? require : (name) => import(name));
-
-async function checkBothCopies() {
-    const copies = [await import('weir-client'), require('weir-client')];
-
-    assert.equal((await import('weir-client/weir.js')).default, copies[0].Weir);
-    if (process.features.require_module) {
-        assert.equal(copies[0].Weir, copies[1].Weir);
-    }
-    for (const [ours, theirs] of [copies, [...copies].reverse()]) {
-        class Own extends ours.ApiKeyRefusedError {}
-        const refusal = new theirs.ApiKeyRefusedError();
-        const values = [null, new Error(), new theirs.WeirError('Gap'), refusal,
-            new Own()];
-        const weir =
-            new ours.Weir({url, apiKey: () => Promise.reject(refusal)});
-
-        [ours.WeirError, ours.ApiKeyRefusedError, Own].forEach((type, n) =>
-            assert.deepStrictEqual(values.filter((it) => it instanceof type),
-                values.slice(2 + n)));
-        await assert.rejects(weir.connect(), (error) => error === refusal);
-    }
-}
 
 async function main() {
     const {Doc} = await loadPeer('yjs');
@@ -46,7 +23,7 @@ async function main() {
     const {WeirChatTransport, publishAnswer} =
         await loadAdapter('weir-client/ai');
     const {Weir} = client;
-    const weir = new Weir({url, apiKey, WebSocket});
+    const weir = new Weir({url, apiKey});
     const id = randomUUID();
 
     await weir.publish(`/default/${id}`, Weir === client.default);
@@ -84,7 +61,9 @@ async function main() {
     weir.close();
     console.log(renderToString(
         createElement(() => useStream(weir, '/default/a').status)));
-    await checkBothCopies();
+    for (const name of ['weir-client', 'weir-client/weir.js']) {
+        assert.equal((await import(name)).Weir, require(name).Weir);
+    }
 }
 
 // Yjs reports a second copy of itself here.

@@ -11,8 +11,6 @@ const {freePort} = require('./ports');
 
 const client = createRequire(path.join(process.env.clients, 'x.js'));
 
-globalThis.crypto ??= require('crypto').webcrypto;
-
 async function serve(handle) {
     const server = http.createServer(handle);
 

@@ -322,7 +322,6 @@ async function sdk() {
 }
 
 (async () => {
-    process.removeAllListeners('warning'); // the SDK's, about Debian's Node
     node.options = ['--admin-listen', '127.0.0.1:0'];
     await node.start();
     await cdk();

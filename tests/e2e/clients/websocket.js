@@ -12,7 +12,7 @@ const {Weir, stopAll} = require('./weir');
 const client = createRequire(path.join(process.env.clients, 'x.js'));
 const PROTOCOL = 'aws-appsync-event-ws';
 const sockets = {
-    'native': globalThis.WebSocket || client('undici').WebSocket,
+    'native': globalThis.WebSocket,
     'ws': client('ws'),
 };
 

@@ -198,14 +198,14 @@ async function generatedFiles() {
     const current = check();
 
     assert.strictEqual(current.status, 0, current.stderr);
-    for (const name of ['./src/time.js', 'react.js', 'ai.d.ts']) {
+    for (const name of ['./src/time.js', 'yjs.js']) {
         fs.chmodSync(path.join(copy, name), 0o644);
         fs.appendFileSync(path.join(copy, name), 'export let changed;\n');
     }
     const {status, stderr} = check();
 
     assert.deepStrictEqual([status, stderr.match(/\S+(?= is outdated)/g)],
-        [1, ['weir.js', 'dist/react.cjs', 'dist/ai.d.cts']]);
+        [1, ['weir.js', 'dist/yjs.cjs']]);
 }
 
 async function refusedEvents(node) {
@@ -912,7 +912,7 @@ async function main() {
 
     await tap.run('ws: what is published comes', () => basics(node, WebSocket));
     await tap.run('native: what is published comes', () => basics(node,
-        globalThis.WebSocket ?? client('undici').WebSocket));
+        globalThis.WebSocket));
     for (const [name, body] of Object.entries(bodies)) {
         await tap.run(name, () => body(node));
     }
