@@ -22,7 +22,5 @@ module.exports = [
   {
     files: ['**/*.jsx'],
     languageOptions: {parserOptions: {ecmaFeatures: {jsx: true}}},
-    // eslint does not count <Component /> as a use.
-    rules: {'no-unused-vars': ['error', {varsIgnorePattern: '^[A-Z][a-z]'}]},
   },
 ];

@@ -19,36 +19,42 @@ function eslint() {
 
 // Errors in imported files are left out: a new one is checked by itself.
 function tsc() {
-  const ts = require('typescript');
-  const { options } = ts.convertCompilerOptionsFromJson({
+  const ts = require('typescript/sync');
+  const { createFileSystemLayer } = require('typescript/fs');
+  const api = new ts.API({ cwd: process.cwd() });
+  const compilerOptions = {
     noEmit: true, allowJs: true, checkJs: true, strict: true,
-    skipLibCheck: true, target: 'es2022', module: 'preserve', types: ['node'],
-    jsx: 'react-jsx',
+    skipLibCheck: true, target: ts.ScriptTarget.ES2022,
+    module: ts.ModuleKind.Preserve, types: ['node'], jsx: ts.JsxEmit.ReactJSX,
     typeRoots: [path.join(process.env.NODE_PATH, '@types')],
-  }, '.');
-  const host = ts.createCompilerHost(options);
-  // weir-client is this tree, and the other packages are the analyzers' own.
-  const importer = (name, file) => {
-    if (name.startsWith('.') || file.includes('/node_modules/')) return file;
-    return path.resolve(
-      name.startsWith('weir-client') ? '.' : process.env.NODE_PATH, 'index.js');
   };
-  host.resolveModuleNameLiterals = (names, file) => names.map(({ text }) =>
-    ts.resolveModuleName(text, importer(text, file), options, host));
-  const libraries = new Map();
+  const standard = api.createModuleResolver(compilerOptions);
+  // weir-client is this tree, and the other packages are the analyzers' own.
+  const importer = (name, directory) => {
+    if (name.startsWith('.') || directory.includes('/node_modules/')) {
+      return directory;
+    }
+    return path.resolve(
+      name.startsWith('weir-client') ? '.' : process.env.NODE_PATH);
+  };
+  const moduleResolver = api.createModuleResolver(compilerOptions, {
+    resolveModuleName: (name, directory, mode) => standard.resolveModuleName(
+      name, importer(name, directory), mode).resolvedModule,
+  });
+  process.on('exit', () => api.close());
   return (name) => {
-    const root = withSuffix(name);
-    const getSourceFile = (file, version) => {
-      if (file === root) {
-        return ts.createSourceFile(file, readFileSync(name, 'utf8'), version);
-      }
-      const source = libraries.get(file) ?? host.getSourceFile(file, version);
-      if (file.includes('/node_modules/')) libraries.set(file, source);
-      return source;
-    };
-    const program = ts.createProgram([root], options, { ...host, getSourceFile });
-    const source = program.getSourceFile(root);
-    return ts.formatDiagnostics(ts.getPreEmitDiagnostics(program, source), host);
+    const root = path.resolve(withSuffix(name));
+    using snapshot = api.createSnapshot({
+      fileSystem: createFileSystemLayer([[root, readFileSync(name, 'utf8')]]),
+      createPrograms:
+        [{ rootFiles: [root], compilerOptions, options: { moduleResolver } }],
+    });
+    const [program] = snapshot.operation.createdPrograms;
+    return ts.formatDiagnostics([
+      ...program.getProgramDiagnostics(),
+      ...program.getSyntacticDiagnostics(root),
+      ...program.getSemanticDiagnostics(root),
+    ], api);
   };
 }
 
