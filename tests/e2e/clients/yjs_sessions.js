@@ -349,30 +349,30 @@ test('0.21.0: each provider opens what the other has stored', async () => {
 });
 
 test('0.21.0: both edit and compact at once, and share cursors', async () => {
-    const both = [await typist(), await join({old: true})];
-    const [ann, old] = both;
-    let {length} = ann.text;
-
-    for (const editor of both) {
+    for (const old of [false, true]) {
+        const both = [await join({old}), await join({old: !old})];
+        const [editor, other] = both;
         const merge = editor.hold((value) => value?.replaces?.length > 6);
-        const other = editor === ann ? old : ann;
 
-        for (; merge.count === 0; length++) {
+        while (merge.count === 0) {
             await editor.type('a');
         }
+        const text = 'a'.repeat(editor.text.length + 90);
+
         await other.type('a', 70);
         merge.release();
         await Promise.all(both.map((it) => it.type('a', 10)));
-        length += 90;
-        await Promise.all(both.map((it) => it.shows('a'.repeat(length))));
+        await Promise.all(both.map((it) => it.shows(text)));
         for (const name of ['short', LONG]) {
-            editor.provider.awareness.setLocalState({name: name + length});
-            await sees(other, name + length);
+            editor.provider.awareness.setLocalState({name});
+            await sees(other, name);
         }
+        await assertStored({text});
+        await assertStored({text}, {old: true});
+        assert.deepEqual([...editor.errors, ...other.errors], []);
+        closeAll();
+        room += 'x';
     }
-    await assertStored(ann);
-    await assertStored(ann, {old: true});
-    assert.deepEqual([...ann.errors, ...old.errors], []);
 });
 
 test('0.21.0: each provider follows the drafts of the other', async () => {
