@@ -277,7 +277,7 @@ module.exports = {
     async 'the lint rules of React accept the guide and the example'() {
         const lint = (text) => new (pinned('eslint').Linter)().verify(text, {
             ...pinned('eslint-plugin-react-hooks')
-                .configs['recommended-latest'],
+                .configs.flat.recommended,
             languageOptions: {parserOptions: {ecmaFeatures: {jsx: true}}},
         }).map(({ruleId}) => ruleId);
 

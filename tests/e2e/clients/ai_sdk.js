@@ -415,7 +415,7 @@ const CASES = {
 
     ...require('./ai_recovery'),
     ...require('./ai_loading'),
-    ...process.env.AI_SDK === '7' && require('./ai_queue'),
+    ...process.env.AI_SDK !== '6' && require('./ai_queue'),
 
     // Last, because the node stays down.
     async 'an answer and its stop survive the kill of their node'(world) {

@@ -24,8 +24,8 @@ const RELEASE = '1fc53e2b'; // 0.21.0
 const GUIDE = fs.readFileSync(`${TOP}/doc/build/ai-sdk.md`, 'utf8');
 const saveTurn = vm.runInThisContext(
     `(${GUIDE.match(/^function saveTurn.*?^}/ms)[0]})`);
-// The aliases of version 7 of the SDK. It asks for Node 22, but runs on 18.
-const SDK_7 = {'ai': 'ai-7', '@ai-sdk/react': 'ai-7-react'};
+// The aliases of version 6 of the SDK, which the adapter also supports.
+const SDK_6 = {'ai': 'ai-6', '@ai-sdk/react': 'ai-6-react'};
 
 function save(name, text) {
     const file = path.join(nodes[0].dir, name);
@@ -34,11 +34,11 @@ function save(name, text) {
     return file;
 }
 
-// AI_SDK=7 selects that version. `lib.released` is the client of 0.21.0, unless
+// AI_SDK=6 selects that version. `lib.released` is the client of 0.21.0, unless
 // the source tree has no history.
 async function load(version = process.env.AI_SDK) {
     const dir = project(['weir-client', 'ai', '@ai-sdk/react', 'ws'],
-        version === '7' ? SDK_7 : {});
+        version === '6' ? SDK_6 : {});
     const file = path.join(dir, 'all.mjs');
     const archive =
         spawnSync('git', ['-C', TOP, 'archive', RELEASE, 'contrib/js']);
@@ -263,5 +263,5 @@ function hold(world) {
     return release;
 }
 
-module.exports = {GUIDE, SDK_7, USER, World, hold, lib, load, nodes, plain,
+module.exports = {GUIDE, USER, World, hold, lib, load, nodes, plain,
     shows, start, token, transcript};

@@ -11,6 +11,14 @@ const {createRequire} = require('module');
 const jose = createRequire(path.join(process.env.clients, 'x.js'))('jose');
 const pairs = {};
 
+// A CryptoKey signs with one algorithm only, and a KeyObject with any that fits.
+async function generatePair(alg) {
+    const privateKey = crypto.KeyObject.from(
+        (await jose.generateKeyPair(alg, {extractable: true})).privateKey);
+
+    return {privateKey, publicKey: crypto.createPublicKey(privateKey)};
+}
+
 async function answer({kid, alg, bits, claims, header, raw, secret}) {
     if (secret) {
         return new jose.SignJWT(claims).setProtectedHeader({alg})
@@ -18,7 +26,7 @@ async function answer({kid, alg, bits, claims, header, raw, secret}) {
     }
     pairs[kid] ??= bits
         ? crypto.generateKeyPairSync('rsa', {modulusLength: bits})
-        : await jose.generateKeyPair(alg);
+        : await generatePair(alg);
     const {publicKey, privateKey: key} = pairs[kid];
 
     if (raw) {

@@ -12,7 +12,6 @@ interface Message {
 }
 
 declare const process: {env: {[name: string]: string | undefined}};
-const {WebSocket} = await import('ws' as string);
 const states: State[] = [];
 const options: Options = {
     url: 'http://127.0.0.1:8080',
