@@ -10,9 +10,9 @@ import os
 import ssl
 import time
 import weakref
-from typing import (TYPE_CHECKING, Any, AsyncGenerator, Awaitable, Callable,
-                    Coroutine, Iterable, Iterator, Literal, Mapping, TypeVar,
-                    overload)
+from collections.abc import (AsyncGenerator, Awaitable, Callable, Coroutine,
+                             Iterable, Iterator, Mapping)
+from typing import Any, Concatenate, Literal, ParamSpec, TypeVar, overload
 
 try:
     import aiohttp
@@ -27,10 +27,7 @@ from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _Reopen, _Replace, _Request, _Subscription, _timeout,
                   _Tries, _Values, _Watch, _wrap)
 
-if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
-    _P = ParamSpec("_P")
-
+_P = ParamSpec("_P")
 _T = TypeVar("_T")
 _CLOSED = "the client is closed"
 
@@ -278,8 +275,6 @@ class AsyncClient:
                 return tries.succeeded(call, response)
             except Exception as error:
                 session.check_open()
-                if call.drops_filter(error):
-                    continue
                 pause_s = tries.failed(error)
             await session.sleep(pause_s)
 
@@ -434,9 +429,7 @@ class _Connector(aiohttp.TCPConnector):
 
 
 def _pool(ssl_context: ssl.SSLContext | None) -> aiohttp.ClientSession:
-    # ssl=True, the later default, turns verification off in aiohttp 3.8.
-    connector = (_Connector(limit=0, ssl=ssl_context) if ssl_context else
-                 _Connector(limit=0))
+    connector = _Connector(limit=0, ssl=ssl_context or True)
     return aiohttp.ClientSession(
         connector=connector, cookie_jar=aiohttp.DummyCookieJar(),
         headers={"accept-encoding": "identity"},
@@ -483,7 +476,7 @@ class _Session:
 
     async def finish(self, task: asyncio.Future[Any], timeout_s: float | None,
                      what: str) -> None:
-        """asyncio.wait_for() may swallow a cancellation before Python 3.12."""
+        """Waits for the task. Closing the client cancels it."""
         self._awaited.add(task)
         try:
             await asyncio.wait([task], timeout=timeout_s)

@@ -19,8 +19,6 @@ class BuildPackages(build_py):  # type: ignore[misc]
         target.parent.mkdir(parents=True, exist_ok=True)
         target.write_bytes(Path(module_file).read_bytes())
         target.with_name("py.typed").touch()
-        # The build of an earlier release may have left this.
-        target.parent.with_suffix(".py").unlink(missing_ok=True)
 
 
 def description() -> str:

@@ -37,18 +37,19 @@ import time
 import types
 import urllib.parse
 import urllib.request
-from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable,
-                    Iterator, Literal, Mapping, Optional, Protocol, Sequence,
-                    TypeVar, Union, cast, get_args, overload)
+from collections.abc import (Callable, Generator, Iterable, Iterator, Mapping,
+                             Sequence)
+from typing import (TYPE_CHECKING, Any, Concatenate, Generic, Literal, Optional,
+                    ParamSpec, Protocol, TypeVar, Union, cast, get_args,
+                    overload)
 
 if TYPE_CHECKING:
     import ssl
-    from typing_extensions import Concatenate, ParamSpec
-    _P = ParamSpec("_P")
 
 __all__ = ["Abandoned", "Batch", "Client", "Empty", "Event", "Gap", "Live",
            "Page", "Presence", "Refused", "Update", "channel_segment", "verify"]
 
+_P = ParamSpec("_P")
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
 _Listener = Callable[[bool], object]
@@ -270,79 +271,39 @@ _Item = Union[Event, Gap, Batch, Live]
 
 # The protocol, without I/O. A client only sends requests and sleeps.
 
-class _Filter:
-    """A checked filter. A node up to 0.19.0 ignores it, and an event stream
-    does not confirm it, so the client also applies it to all that arrives, by
-    the rules of proto/appsync/filter.h."""
+def _filter(given: object) -> str | None:
+    """A checked filter, as the text for the query."""
+    if given is None:
+        return None
+    if not isinstance(given, Mapping):
+        raise TypeError('the filter must be a mapping, such as '
+                        '{"region": ["eu"]}')
+    plain, count = {}, 0
+    for name, condition in given.items():
+        negated = isinstance(condition, Mapping) and [*condition] == ["not"]
+        values = _filter_values(name, condition["not"] if negated
+                                else condition)
+        plain[name] = {"not": values} if negated else values
+        count += len(values)
+    if len(plain) > _FILTER_MEMBERS_MAX or count > _FILTER_VALUES_MAX:
+        raise ValueError(f"a filter can have {_FILTER_MEMBERS_MAX} members "
+                         f"and {_FILTER_VALUES_MAX} values in all")
+    return _dump(plain).decode()
 
-    def __init__(self, given: object) -> None:
-        self.text: Optional[str] = None  # for the query
-        self._conditions: list[tuple[str, bool, set[object]]] = []
-        if given is None:
-            return
-        if not isinstance(given, Mapping):
-            raise TypeError('the filter must be a mapping, such as '
-                            '{"region": ["eu"]}')
-        plain, count = {}, 0
-        for name, condition in given.items():
-            negated = isinstance(condition, Mapping) and [*condition] == ["not"]
-            values = self._values(name, condition["not"] if negated
-                                  else condition)
-            plain[name] = {"not": values} if negated else values
-            count += len(values)
-            self._conditions.append((name, negated, {*map(self._key, values)}))
-        if len(plain) > _FILTER_MEMBERS_MAX or count > _FILTER_VALUES_MAX:
-            raise ValueError(f"a filter can have {_FILTER_MEMBERS_MAX} members "
-                             f"and {_FILTER_VALUES_MAX} values in all")
-        self.text = _dump(plain).decode()
 
-    @staticmethod
-    def _values(name: object, values: object) -> list[object]:
-        """The values as the node reads them, so an enum becomes its value."""
-        member = f"the filter's member {name!a}"
-        if not isinstance(name, str):
-            raise TypeError(f"{member} must be named by a string")
-        if not isinstance(values, Sequence) or isinstance(values, (str, bytes)):
-            raise TypeError(f'{member} must be a list of values, or '
-                            '{"not": [...]} with such a list')
-        if not all(one is None or isinstance(one, (str, int)) or
-                   isinstance(one, float) and math.isfinite(one)
-                   for one in values):
-            raise TypeError(f"{member} can list only strings, finite numbers, "
-                            "True, False and None")
-        return list(json.loads(_dump(list(values))))
-
-    @staticmethod
-    def _key(value: object) -> object:
-        """Equal for the values that a node takes as equal. There, True is not
-        1, and an integer of more than 15 digits equals no float."""
-        return (isinstance(value, bool),
-                isinstance(value, int) and abs(value) >= 10**15, value)
-
-    @classmethod
-    def _selected(cls, value: object, path: Optional[str]) -> Iterator[object]:
-        """The keys of the values at `path`, which is None at its end. Each dot
-        either belongs to a member's name or leads into that member."""
-        if isinstance(value, list):
-            for element in value:
-                yield from cls._selected(element, path)
-        elif not isinstance(value, dict):
-            if path is None:
-                yield cls._key(value)
-        elif path is not None:
-            for name, member in value.items():
-                if path == name:
-                    yield from cls._selected(member, None)
-                elif path.startswith(f"{name}."):
-                    yield from cls._selected(member, path[len(name) + 1:])
-
-    def passes(self, event: object, end: bool) -> bool:
-        """The event that ends a stream passes every filter."""
-        members = event if isinstance(event, dict) else {}
-        for name, negated, keys in self._conditions:
-            if negated != keys.isdisjoint(self._selected(members, name)):
-                return end
-        return True
+def _filter_values(name: object, values: object) -> list[object]:
+    member = f"the filter's member {name!a}"
+    if not isinstance(name, str):
+        raise TypeError(f"{member} must be named by a string")
+    if not isinstance(values, Sequence) or isinstance(values, (str, bytes)):
+        raise TypeError(f'{member} must be a list of values, or '
+                        '{"not": [...]} with such a list')
+    if not all(one is None or isinstance(one, (str, int)) or
+               isinstance(one, float) and math.isfinite(one)
+               for one in values):
+        raise TypeError(f"{member} can list only strings, finite numbers, "
+                        "True, False and None")
+    return list(values)
 
 
 def _interval(ms: object) -> Optional[int]:
@@ -366,17 +327,6 @@ class _Call(Generic[_T]):
     wait_s: float = 0
     channel: str = ""  # of a publish, without outer slashes
     replace: bool = False
-    unfiltered_path: str = ""  # of history with a filter
-
-    def drops_filter(self, error: Exception) -> bool:
-        """A node up to 0.19.0 refuses `filter` with the list of parameters that
-        it knows. The call then asks again without it, and `result` filters."""
-        if not (self.unfiltered_path and isinstance(error, Refused) and
-                "The query needs channel" in str(error) and
-                "filter" not in str(error)):
-            return False
-        self.path, self.unfiltered_path = self.unfiltered_path, ""
-        return True
 
     def timeout_s(self, usual_s: Optional[float]) -> Optional[float]:
         return usual_s and usual_s + self.wait_s
@@ -458,17 +408,12 @@ class _Calls:
         that many seconds for an event. With until="end", the page stops at the
         end of a stream. `filter` is as for subscribe(). A page can then be
         empty although it has `more` or `previous`."""
-        matching = _Filter(filter)
         query = _query(channel=channel, after=after, last=last, seconds=seconds,
                        since=since, before=before, limit=limit, wait=wait,
-                       until=until, all=bool(all), complete=bool(complete))
-        call = _Call("GET", f"/event?{query}",
-                     functools.partial(_page, matching), tries,
+                       until=until, all=bool(all), complete=bool(complete),
+                       filter=_filter(filter))
+        return _Call("GET", f"/event?{query}", _page, tries,
                      wait_s=min(wait or 0, _WAIT_MAX_S))
-        if matching.text:
-            call.unfiltered_path = call.path
-            call.path += f"&{_query(filter=matching.text)}"
-        return call
 
     def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
               *, tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
@@ -542,10 +487,9 @@ def _identifiers(channel: str, response: Any) -> list[str]:
     return [item["identifier"] for item in response["successful"]]
 
 
-def _page(matching: _Filter, response: Any) -> Page:
+def _page(response: Any) -> Page:
     gap = response.get("gap")
-    return Page([_event(item, item["cursor"]) for item in response["events"]
-                 if matching.passes(item["event"], item.get("end", False))],
+    return Page([_event(item, item["cursor"]) for item in response["events"]],
                 response["next"],
                 gap and Gap(gap["reason"], gap.get("missed"), gap["to"]),
                 response.get("more", False), response.get("previous"),
@@ -1148,7 +1092,7 @@ class _Subscription(_Tries):
             "presence"))
         self._until, self._live, self._batch = until, bool(live), bool(batch)
         self._wants_live = self._live
-        self._filter = _Filter(begin.pop("filter", None))
+        self._filter = _filter(begin.pop("filter", None))
         self._interval_ms = _interval(begin.pop("interval_ms", None))
         # For latest(): a node refuses even 0 without keep = latest.
         if isinstance(on_isolated, _Isolation):
@@ -1177,7 +1121,7 @@ class _Subscription(_Tries):
         self.isolated = False  # an isolated node says so before any cursor
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch,
-                       filter=self._filter.text, intervalMs=self._interval_ms,
+                       filter=self._filter, intervalMs=self._interval_ms,
                        presence=self._presence, **begin)
         is_new = key != self._key
         request = self.request(key, "GET", f"/event/stream?{query}")
@@ -1292,13 +1236,10 @@ class _Subscription(_Tries):
     def _items(self, fields: dict[str, str]) -> Iterator[_Item]:
         kind, data = fields.get("event"), json.loads(fields["data"])
         if kind is None:
-            if self._filter.passes(data["event"], data.get("end", False)):
-                yield _event(data, fields["id"])
+            yield _event(data, fields["id"])
         elif kind == "events":
-            end, count = data.get("end", False), len(data["events"])
-            if events := [one for n, one in enumerate(data["events"], 1)
-                          if self._filter.passes(one, end and n == count)]:
-                yield Batch(data["channel"], events, fields["id"], end)
+            yield Batch(data["channel"], data["events"], fields["id"],
+                        data.get("end", False))
         elif kind == "gap":
             yield Gap(data["reason"], data.get("missed"), fields["id"])
             # A node sends "live" once for each stream, and nothing else marks
@@ -1377,10 +1318,10 @@ class _Values:
 
 # The synchronous client.
 
-def _blocking(build: "Callable[Concatenate[Any, _P], _Call[_T]]"
+def _blocking(build: Callable[Concatenate[Any, _P], _Call[_T]]
               ) -> "Callable[Concatenate[Client, _P], _T]":
-    def method(self: "Client", /, *args: "_P.args",
-               **kwargs: "_P.kwargs") -> _T:
+    def method(self: "Client", /, *args: _P.args,
+               **kwargs: _P.kwargs) -> _T:
         return self._run(build(self, *args, **kwargs))
     return _wrap(build, method)
 
@@ -1576,8 +1517,6 @@ class Client:
                     response = request.parse(fetch(request))
                 return tries.succeeded(call, response)
             except Exception as error:
-                if call.drops_filter(error):
-                    continue
                 pause_s = tries.failed(error)
             time.sleep(pause_s)
 
