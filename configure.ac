@@ -14,13 +14,13 @@ AC_ARG_ENABLE([werror],
     [AS_HELP_STRING([--enable-werror], [make warnings errors])])
 AC_ARG_ENABLE([lto],
     [AS_HELP_STRING([--enable-lto],
-        [optimize across files at link time, as releases do; needs gcc])])
+        [optimize across files at link time, as releases do])])
 AC_ARG_ENABLE([sanitizers],
     [AS_HELP_STRING([--enable-sanitizers@<:@=LIST@:>@],
         [build with these sanitizers @<:@address,undefined@:>@])])
 AC_ARG_ENABLE([fuzzer],
     [AS_HELP_STRING([--enable-fuzzer],
-        [build tests/fuzz with libFuzzer; needs CC=clang])])
+        [build tests/fuzz with libFuzzer; needs CC=clang-22])])
 AC_ARG_ENABLE([coverage],
     [AS_HELP_STRING([--enable-coverage], [count what the tests reach])])
 AC_ARG_WITH([llhttp],
@@ -40,7 +40,17 @@ AS_IF([test -n "$sanitizers" || test "x$enable_coverage" = xyes],
     [: ${CFLAGS="-O1 -g -fno-omit-frame-pointer"}],
     [: ${CFLAGS="-O2 -g"}])
 
+dnl Debian 12's gcc is too old, so the compiler may have another name. Autoconf
+dnl itself chooses a cross compiler.
+AS_IF([test -z "$CC$host_alias"], [CC=$("$srcdir/contrib/compiler")])
 AC_PROG_CC
+AC_MSG_CHECKING([whether $CC supports C23])
+AS_IF(["$srcdir/contrib/compiler" "$CC" >/dev/null],
+    [AC_MSG_RESULT([yes])],
+    [AC_MSG_RESULT([no])
+     AC_MSG_ERROR([$CC does not support C23. weir needs GCC 14 or later, or
+Clang 19 or later. On Debian, run contrib/setup, and then configure without CC])])
+STD_CFLAGS=-std=c23
 AM_PROG_AR
 AC_PROG_RANLIB
 AC_PROG_MKDIR_P
@@ -191,11 +201,6 @@ WEIR_ENGINE([nats], [NATS], [libnats], [libnats-dev])
 WEIR_ENGINE([postgres], [POSTGRES], [libpq], [libpq-dev])
 
 AC_LANG_PUSH([C])
-dnl weir is written in C23. The compilers of Debian 12 know it as C2x.
-WEIR_FLAG([STD_CFLAGS], [-std=c23])
-AS_IF([test -z "$STD_CFLAGS"], [WEIR_FLAG([STD_CFLAGS], [-std=c2x], [],
-    [AC_MSG_ERROR([$CC does not support C23. Use GCC 16, or at least 12])])])
-
 dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 m4_foreach_w([weir_flag],
     [-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes
@@ -210,7 +215,7 @@ AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test -n "$sanitizers"], [
     WEIR_FLAG([BUILD_CFLAGS], [-fsanitize=$sanitizers], [],
         [AC_MSG_ERROR([$CC has no -fsanitize=$sanitizers.
-For clang on Debian: apt-get install libclang-rt-dev])])
+For clang on Debian: apt-get install libclang-rt-22-dev])])
     WEIR_FLAG([BUILD_CFLAGS], [-fno-sanitize-recover=all])
     BUILD_LDFLAGS="-fsanitize=$sanitizers"
 ], [
@@ -226,6 +231,8 @@ WEIR_FLAG([BUILD_LDFLAGS], [-Wl,-z,now])
 dnl Symbols are bound at the start, so a library call needs no stub.
 WEIR_FLAG([BUILD_CFLAGS], [-fno-plt])
 WEIR_FLAG([BUILD_LDFLAGS], [-Wl,--as-needed])
+dnl Debian 12's valgrind cannot read the DWARF 5 that Clang writes.
+WEIR_FLAG([BUILD_CFLAGS], [-fdebug-default-version=4])
 dnl gold links the 300 test programs in a third of the time.
 WEIR_FLAG([TEST_LDFLAGS], [-fuse-ld=gold])
 dnl Fat objects also hold ordinary code, for the test programs and the lints.
@@ -243,8 +250,8 @@ AS_IF([test "x$enable_coverage" = xyes], [
 
 AS_IF([test "x$enable_fuzzer" = xyes], [
     WEIR_FLAG([BUILD_CFLAGS], [-fsanitize=fuzzer-no-link], [],
-        [AC_MSG_ERROR([libFuzzer needs clang: configure CC=clang.
-On Debian: apt-get install clang libclang-rt-dev])])
+        [AC_MSG_ERROR([libFuzzer needs clang: configure CC=clang-22.
+On Debian: apt-get install clang-22 libclang-rt-22-dev])])
 ])
 AC_LANG_POP([C])
 AM_CONDITIONAL([FUZZER], [test "x$enable_fuzzer" = xyes])
