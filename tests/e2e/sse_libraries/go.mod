@@ -1,6 +1,6 @@
 module reader
 
-go 1.19
+go 1.27
 
 require (
 	github.com/donovanhide/eventsource v0.0.0-20210830082556-c59027999da0
@@ -8,6 +8,6 @@ require (
 )
 
 require (
-	golang.org/x/net v0.0.0-20191116160921-f9c825593386 // indirect
+	golang.org/x/net v0.65.0 // indirect
 	gopkg.in/cenkalti/backoff.v1 v1.1.0 // indirect
 )
