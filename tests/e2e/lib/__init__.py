@@ -11,3 +11,6 @@ backend  Backend: an HTTP server for handlers and sinks
 stream, http, websocket and sse send and read exact bytes, for tests of the
 protocols themselves. Their events are JSON texts. tests/README has an example.
 """
+from lib import toolchains
+
+toolchains.guard()

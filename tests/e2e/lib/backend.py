@@ -9,7 +9,6 @@ import socketserver
 import subprocess
 import sys
 import threading
-import urllib.request
 
 from lib import tap
 from lib.http import Http
@@ -157,26 +156,6 @@ def relay(node):
                 request.command, request.path,
                 [("x-api-key", request.headers["x-api-key"])], request.body)
         return response.status, response.body
-    return answer
-
-
-def before_filters(node):
-    """Makes the node appear to be of release 0.19.0, for history and for event
-    streams that end: the former refuses a filter, and the latter ignore it."""
-    def answer(request):
-        if request.path.startswith("/event?") and "&filter=" in request.path:
-            return 400, {"errors": [{
-                "errorType": "BadRequestException",
-                "message": "The query needs channel, and accepts limit (1 to "
-                "1000), wait (0 to 60), until, batch and one of after, before, "
-                "last, seconds, since and all, each at most once"}]}
-        url = (f"http://{node.listen}" +
-               request.path.replace("&filter=", "&unknown="))
-        key = {"x-api-key": request.headers["x-api-key"]}
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(urllib.request.Request(url, headers=key),
-                         timeout=SETTLE_S) as response:
-            return response.status, response.read()
     return answer
 
 

@@ -66,8 +66,8 @@ class World:
 
     def __init__(self, prepare=None):
         haproxy = shutil.which("haproxy", path=proxies.SEARCH)
-        if not haproxy or not shutil.which("node"):
-            raise tap.Skip("HAProxy or Node.js is not installed")
+        if not haproxy:
+            raise tap.Skip("HAProxy is not installed")
         self.cluster = Cluster(make=DrillNode,
                                config="when_isolated = disconnect")
         self.authority = Authority()

@@ -12,7 +12,7 @@ import signal
 import subprocess
 import tempfile
 
-from lib import tap
+from lib import tap, toolchains
 from lib.document import TOP
 from lib.kafka_client import Client
 from lib.options import need
@@ -65,8 +65,9 @@ class Brokers(Client):
         need("kafka")
         if count > 1:
             need("kafka-cluster")
-        if not shutil.which("java") or not any(LIBS.glob("kafka_*.jar")):
-            raise tap.Skip("Java or Kafka is missing: contrib/setup --tests")
+        toolchains.need("java")
+        if not any(LIBS.glob("kafka_*.jar")):
+            raise tap.Skip("Kafka is missing: run contrib/setup --tests")
         self.numbers = range(1, count + 1)
         self.users = users or {}
         self.authority = authority

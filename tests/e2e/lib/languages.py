@@ -7,7 +7,7 @@ import os
 import shutil
 import subprocess
 
-from lib import tap
+from lib import tap, toolchains
 from lib.document import TOP, Example, examples
 from lib.options import need
 from lib.output import Output
@@ -40,6 +40,7 @@ class Workspace(Place):
 
     def __init__(self, node, program, tools):
         need("languages")
+        toolchains.need(*tools)
         for tool in tools:
             if not (shutil.which(tool) or os.path.exists(tool)):
                 raise Skip(f"{tool} is missing: run contrib/setup --languages")

@@ -2,16 +2,17 @@
 """Finds the pinned packages of npm and pip that clients/install has installed.
 A case that asks for missing or outdated packages is skipped."""
 import dataclasses
-import importlib.util
 import os
 import sys
 from pathlib import Path
 
 from lib.document import TOP
 from lib.tap import Skip
+from lib.toolchains import COMMANDS, installed, need
 
 CLIENTS = TOP / "tests/e2e/clients"
 AIOHTTP = CLIENTS / "aiohttp.txt"
+PACKAGING = CLIENTS / "packaging.txt"
 # All build directories share one copy, unless the sources are read-only.
 MODULES = CLIENTS / "node_modules"
 if not MODULES.exists() and not os.access(CLIENTS, os.W_OK):
@@ -40,12 +41,14 @@ NPM = Packages(CLIENTS / "package-lock.json", MODULES, MODULES / ".installed")
 
 
 def of_pip(requirements):
-    """They are in node_modules, which git, lints and `make dist` leave out."""
-    name = f".{sys.implementation.cache_tag}-{requirements.stem}"
+    """They are for the python3 on PATH, and in node_modules, which git, lints
+    and `make dist` leave out."""
+    name = f".python-{installed(COMMANDS['python3'])}-{requirements.stem}"
     return Packages(requirements, MODULES / name, MODULES / f"{name}.installed")
 
 
 def node_modules():
+    need("node")
     return NPM.find()
 
 
@@ -56,6 +59,7 @@ def npm_environment():
 
 def python_packages(requirements):
     """Their directory, which this adds to sys.path."""
+    need("python3")
     directory = of_pip(requirements).find()
     if str(directory) not in sys.path:
         sys.path.insert(0, str(directory))
@@ -63,10 +67,8 @@ def python_packages(requirements):
 
 
 def need_aiohttp():
-    """Debian's Python has Debian's. Any other gets the pinned one, and so do
-    the programs that the test starts afterwards."""
-    if not importlib.util.find_spec("aiohttp"):
-        os.environ["PYTHONPATH"] = str(python_packages(AIOHTTP))
+    """For this process, and for the programs that it starts afterwards."""
+    os.environ["PYTHONPATH"] = str(python_packages(AIOHTTP))
 
 
 if __name__ == "__main__":  # for clients/run

@@ -46,9 +46,7 @@ class Place:
 
     def find_packages(self):
         """The directory that holds them."""
-        self.environment |= {
-            "clients": str(node_modules().parent),
-            "NODE_OPTIONS": f'--require "{CLIENTS}/global_websocket.js"'}
+        self.environment["clients"] = str(node_modules().parent)
         return node_modules()
 
     def add_packages(self):

@@ -19,18 +19,17 @@ import json
 import re
 import ssl
 import subprocess
-import sys
 import time
 import urllib.parse
 
-from lib import tap
+from lib import tap, toolchains
 from lib.auth import hs256, private_file
 from lib.backend import E2E, RAW, Backend
 from lib.browsers import need_browser
 from lib.document import TOP
 from lib.node import PROGRAM
 from lib.output import Output
-from lib.packages import npm_environment
+from lib.packages import AIOHTTP, npm_environment, of_pip
 from lib.timeouts import HANG_S, SETTLE_S
 
 # For each kind of user: its flow, and how many clients it has.
@@ -181,7 +180,9 @@ class Users:
     def __init__(self, access, application):
         self.application, self.rooms = application, access.rooms
         application.serve(access)
+        toolchains.need("python3")
         self.environment = npm_environment() | {
+            "PYTHONPATH": str(of_pip(AIOHTTP).find()),
             "WEIR_API_KEY": access.key, "no_proxy": "*",
             "ACCESS": json.dumps(dataclasses.asdict(access))}
         if access.ca_file:
@@ -205,7 +206,7 @@ class Users:
 
     def start_python(self, kind):
         self.programs[kind] = [Program(
-            [sys.executable, "-B", E2E / "clients/whole_readers.py", kind,
+            ["python3", "-B", E2E / "clients/whole_readers.py", kind,
              str(KINDS[kind][1])], self.environment)]
 
     def start_readers(self, access):
