@@ -632,7 +632,7 @@ $(FUZZ_FIXED): %.fixed: %
 	  $(FUZZ_REPORT)
 else
 fuzz fuzz-fixed:
-	@echo 'configure with CC=clang --enable-fuzzer first' >&2; exit 1
+	@echo 'configure with CC=clang-22 --enable-fuzzer first' >&2; exit 1
 endif
 
 # Sessions of hostile and ordinary clients against live nodes for

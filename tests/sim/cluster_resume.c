@@ -568,7 +568,8 @@ void sim_resume_init(struct sim_resume *r,
         c->client.all = clients;
         c->client.index = CLIENT_COUNT + i;
         c->client.way = &way;
-        c->by = i < SIM_RESUME_BY_USER ? i : SIM_RESUME_BY_USER;
+        c->by =
+            i < SIM_RESUME_BY_USER ? (enum sim_resume_by)i : SIM_RESUME_BY_USER;
         c->client.mask = 1 + below(r, UINT32_MAX);
         buffer_init(&c->client.in, CLIENT_IN_BYTES_MAX);
         c->seen =

@@ -349,7 +349,8 @@ void world_rules_init(struct world *w)
         (struct config_node){.limits = limits,
                              .auth = auth_rules_new(),
                              .log_bytes_max = 1,
-                             .log = {24 * 3600 * 1000, 24 * 3600 * 1000},
+                             .log = {.age_max_ms = 24 * 3600 * 1000,
+                                     .default_age_ms = 24 * 3600 * 1000},
                              .copies = 1,
                              .shard_count = WORLD_SHARDS};
     for (size_t i = 0; i < w->count; i++) {

@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the exports of both client libraries by importing them."""
 import dataclasses
-import importlib.util
+import importlib
 import inspect
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 
-from lib import tap
+from lib.packages import need_aiohttp
 from lib.timeouts import SETTLE_S
 from surface.tables import TOP
 
@@ -19,8 +18,6 @@ PROTOCOLS = {"__init__", "__enter__", "__exit__", "__iter__", "__aenter__",
 
 
 def observe_javascript(_listed):
-    if not shutil.which("node"):
-        raise tap.Skip("nodejs is not installed")
     library = TOP / "contrib/js/weir.js"
     names = subprocess.check_output(["node", EXPORTS, library.as_uri()],
                                     text=True, timeout=SETTLE_S).splitlines()
@@ -52,8 +49,7 @@ def python_names(name, value):
 
 
 def observe_python(_listed):
-    if not importlib.util.find_spec("aiohttp"):
-        raise tap.Skip("python3-aiohttp is not installed")
+    need_aiohttp()
     sys.path.insert(0, str(TOP / "contrib/python"))
     module = importlib.import_module("weir")
     return {f"python {name}" for export in (*module.__all__, "AsyncClient")

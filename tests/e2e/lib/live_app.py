@@ -18,9 +18,9 @@ from lib.http import Http
 
 LIBRARIES = {
     "htmx1": "htmx-1/dist/htmx.js",
-    "htmx2": "htmx.org/dist/htmx.js",
-    "htmx4": "htmx-4/dist/htmx.js",
-    "htmx2-module": "htmx.org/dist/htmx.esm.js",
+    "htmx2": "htmx-2/dist/htmx.js",
+    "htmx4": "htmx.org/dist/htmx.js",
+    "htmx2-module": "htmx-2/dist/htmx.esm.js",
     "turbo": "@hotwired/turbo/dist/turbo.es2017-umd.js",
 }
 

@@ -11,6 +11,7 @@ import urllib.request
 from lib import tap
 from lib.browsers import engine
 from lib.document import Example
+from lib.packages import CLIENTS
 from lib.place import Place
 from lib.tap import equal, wait_until
 from lib.timeouts import HANG_S
@@ -41,14 +42,13 @@ done
 # the result needs the global React.
 COMPILE_JSX = """
 const fs = require('fs');
-const ts = require(`${process.env.clients}/node_modules/typescript`);
-const compilerOptions = {jsx: 'react', target: 'es2022', module: 'es2022'};
+const {transformSync} = require(`${process.env.clients}/node_modules/esbuild`);
 
 for (const name of fs.readdirSync('.').filter((it) => /[.][jt]sx$/.test(it))) {
     const source = fs.readFileSync(name, 'utf8').replaceAll(".jsx'", ".js'");
 
     fs.writeFileSync(`%s/${name.slice(0, -3)}js`,
-        ts.transpile(source, compilerOptions, name));
+        transformSync(source, {loader: name.slice(-3)}).code);
 }
 """
 
@@ -84,6 +84,13 @@ def borrowed_page(url):
     yield page
     page.visit("about:blank")
     idle.append(page)
+
+
+def bundle_react(place, directory="."):
+    """Writes react_globals.js, which gives a page React's globals."""
+    place.run(Example("sh", "bundle", (
+        f'"{place.find_packages()}/.bin/esbuild" --bundle --log-level=error '
+        f'"{CLIENTS}/react_globals.js" --outdir={directory}')))
 
 
 class Project(Place, contextlib.ExitStack):
@@ -146,16 +153,16 @@ class Project(Place, contextlib.ExitStack):
         without a bundler."""
         folder = self.path / directory
         (folder / "modules").symlink_to(self.path / "node_modules")
-        names = set(re.findall(r"exports\.([a-zA-Z]+) =", (
-            self.packages / "react/umd/react.development.js").read_text()))
+        bundle_react(self, directory)
+        names = re.findall(r"exports\.([a-zA-Z]+) =", (
+            self.packages / "react/cjs/react.development.js").read_text())
         module = "data:text/javascript,export const {%s} = %s"
-        imports = {"react": module % (",".join(sorted(names)), "React"),
+        imports = {"react": module % (",".join(sorted(set(names))), "React"),
                    "react-dom/client": module % ("createRoot", "ReactDOM"),
                    "weir-client": "./modules/weir-client/weir.js",
                    "weir-client/react": "./modules/weir-client/react.js"}
         return "".join([
-            *(f"<script src=modules/{it}/umd/{it}.development.js></script>"
-              for it in ("react", "react-dom")),
+            "<script src=react_globals.js></script>",
             "<script type=importmap>", json.dumps({"imports": imports}),
             "</script>"])
 
