@@ -69,25 +69,6 @@ TAP_CASE(each_missing_node_has_its_reason)
     tap_check(!json_value_item(&j, &item));
 }
 
-TAP_CASE(a_node_whose_part_lacks_what_the_question_needs_is_unsupported)
-{
-    CLEANUP(survey_tally_done) struct survey_tally t = {0};
-    CLEANUP(buffer_done) struct buffer out;
-
-    buffer_init(&out, 4096);
-    survey_tally_add(&t, 8, PEER_OUTCOME_AWAITED);
-    survey_tally_add(&t, 16, PEER_OUTCOME_AWAITED);
-    respond(&t, 8, "{\"n\":0}");
-    respond(&t, 16, "{}");
-    tap_check(
-        survey_tally_write(&t, &topic, bytes_text("{\"needs\":\"n\"}"), &out));
-    tap_check(bytes_starts_with(
-        buffer_view(&out),
-        bytes_text("{\"parts\":1,\"responded\":[\"0000000000000008\"],"
-                   "\"missing\":[{\"node\":\"0000000000000010\","
-                   "\"reason\":\"unsupported\"")));
-}
-
 TAP_CASE(a_result_that_does_not_fit_is_not_cut_short)
 {
     CLEANUP(survey_tally_done) struct survey_tally t = {0};

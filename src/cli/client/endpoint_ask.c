@@ -28,7 +28,6 @@ struct endpoint_request {
     struct http_client *http;
     uv_timer_t timeout;
     uint64_t timeout_ms;
-    const char *path;
     struct buffer *answer;
     int status;             /* HTTP; 0: no response came */
     struct buffer *failure; /* a sentence, unless the status is 200 */
@@ -61,22 +60,6 @@ void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out)
     }
 }
 
-void endpoint_ask_failure(const char *path,
-                          int status,
-                          struct bytes body,
-                          struct buffer *out)
-{
-    if (status == 404 && bytes_contain_text(body, "\"Unknown path: ")) {
-        buffer_printf(out,
-                      "the node has no route %.*s. It probably runs an older "
-                      "release: ask an upgraded node",
-                      (int)strcspn(path, "?"),
-                      path);
-    } else {
-        endpoint_ask_refusal(status, body, out);
-    }
-}
-
 static void on_answer(void *context, int status, struct bytes body)
 {
     struct endpoint_request *r = context;
@@ -84,7 +67,7 @@ static void on_answer(void *context, int status, struct bytes body)
     r->status = status;
     buffer_append(r->answer, body);
     if (status != 200) {
-        endpoint_ask_failure(r->path, status, body, r->failure);
+        endpoint_ask_refusal(status, body, r->failure);
     }
     end(r);
 }
@@ -125,7 +108,6 @@ static int request(const struct endpoint *endpoint,
     bool large = control || strcmp(path, "/revocations") == 0;
     struct endpoint_request r = {.timeout_ms =
                                      control ? CONTROL_TIMEOUT_MS : timeout_ms,
-                                 .path = path,
                                  .answer = ret,
                                  .failure = ret_failure};
     struct http_client_options options = endpoint_http_options(endpoint);

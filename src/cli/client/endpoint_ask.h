@@ -43,12 +43,6 @@ int endpoint_ask_again(const char *path,
 /* Append the sentence for a response whose status is not 200. */
 void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out);
 
-/* The same, but it also recognizes a node that is too old to have `path`. */
-void endpoint_ask_failure(const char *path,
-                          int status,
-                          struct bytes body,
-                          struct buffer *out);
-
 #define ENDPOINT_ASK_CAN_PATH_BYTES (64 + CHANNEL_NAME_BYTES_MAX)
 
 /* The path that checks one permission. `channel` is empty for a permission that

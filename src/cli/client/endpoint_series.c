@@ -85,7 +85,7 @@ static void on_answer(void *context, int status, struct bytes body)
         finish(l, status, body);
         return;
     }
-    endpoint_ask_failure(l->path, status, body, &failure);
+    endpoint_ask_refusal(status, body, &failure);
     disconnect(l);
     if (status == 429 &&
         uv_now(&l->run->loop) + 10 * RETRY_MS < l->deadline_ms) {

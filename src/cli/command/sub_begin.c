@@ -16,7 +16,7 @@
          ret, SUB_BEGIN_BYTES_MAX, "\"replay\":{" format "}", __VA_ARGS__) > \
      0)
 
-/* A duration goes by the node's clock. Older nodes read only UTC. */
+/* A duration goes by the node's clock. */
 static bool read_since(const struct options *o, const char *text, char *ret)
 {
     char time[TIMESTAMP_TEXT_BYTES_MAX];

@@ -9,9 +9,8 @@
  * objects, and they travel between releases: a reader skips unknown members,
  * and must not trust a member to exist or to have the expected type.
  *
- * An older release ignores a new form of a topic's question. Such a question
- * has "needs": NAME, and a node whose part lacks the member NAME is reported as
- * missing, with the reason "unsupported".
+ * A node of the previous release reports a topic that it does not know as
+ * "unsupported". So a new form of a question needs a new topic.
  *
  * A shard works on surveys for at most a millisecond per turn, and for about a
  * third of its time while it is busy.

@@ -110,21 +110,11 @@ bool survey_tally_write(struct survey_tally *t,
                         struct buffer *out)
 {
     struct bytes *parts = alloc_array_zero(t->count + 1, sizeof(*parts));
-    AUTO_FREE char *needs =
-        json_value_string(json_value_find(question, "needs"));
     size_t count = 0;
 
     for (size_t i = 0; i < t->count; i++) {
-        struct survey_tally_node *n = &t->nodes[i];
-        struct bytes part = buffer_view(&n->part);
-
-        if (n->outcome != PEER_OUTCOME_RESPONDED) {
-            continue;
-        }
-        if (needs != NULL && json_value_find(part, needs).len == 0) {
-            n->outcome = PEER_OUTCOME_UNSUPPORTED;
-        } else {
-            parts[count++] = part;
+        if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
+            parts[count++] = buffer_view(&t->nodes[i].part);
         }
     }
     topic->merge(question, parts, count, out);

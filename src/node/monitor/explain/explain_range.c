@@ -200,6 +200,6 @@ enum problem explain_range_ask(struct client *client, struct bytes query)
                      "limit",
                      limit > 0 ? smaller(limit, EXPLAIN_RANGE_EVENTS_MAX)
                                : EXPLAIN_RANGE_EVENTS_MAX);
-    buffer_text(&question, ",\"needs\":\"searched\"}");
+    buffer_u8(&question, '}');
     return survey_ask(client, &explain_topic, buffer_view(&question), on_found);
 }

@@ -205,7 +205,6 @@ static bool read_user(struct bytes body,
     }
     json_edit_text(question, "user", user);
     json_edit_value(question, "api", found[1]);
-    json_edit_text(question, "needs", "count");
     if (api != NULL) {
         buffer_printf(target, "api %s ", api);
     }
