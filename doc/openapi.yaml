@@ -1690,7 +1690,6 @@ components:
         uptime_ms: {type: integer, format: int64}
         size: {type: integer, format: int64}
         reachable: {type: integer, format: int64}
-        compatibility: {type: string, description: The level in effect.}
         upgrade: {$ref: '#/components/schemas/Upgrade'}
         undeclared:
           type: array
@@ -1762,9 +1761,6 @@ components:
         formats:
           type: string
           description: The oldest release whose formats the nodes keep to.
-        level_guessed:
-          type: boolean
-          description: Present while the node needs the setting `compatibility`.
         held_by: {type: array, items: {type: string}}
         no_rollback:
           type: array

@@ -12,10 +12,7 @@
  *
  * A run has 10 bits of length and above them 2 bits of kind. The runs pass
  * through the table once for each of the two vectors. An origin stays listed if
- * no run is left for it, or if it fits no kind; it then overrides its run.
- *
- * Releases before 0.16.0 take checks for partitions of another source, and
- * ignore them. Those before 0.18.0 refuse a fold and the last three kinds. */
+ * no run is left for it, or if it fits no kind; it then overrides its run. */
 #include "proto/appsync/cursor.h"
 
 #include "base/alloc.h"

@@ -122,7 +122,6 @@ const util = {
     endWith({ answer: { error: String(message), errorType } }),
   unauthorized: () =>
     endWith({ answer: { errorType: 'UnauthorizedException' } }),
-  // 0.18.0 ignores the object, but fails on a call of this function.
   notBefore(notBefore) {
     invocation.withholds ||= notBefore !== null;
     return { notBefore };

@@ -391,8 +391,7 @@ int overrides_apply(struct overrides *o,
     }
     buffer_u8(out, '{');
     json_edit_others(out, r->spec, last);
-    /* A 0.8.0 node honors settings.url, but would ignore `endpoint` and call
-     * the original address. */
+    /* Stored sources have the address in settings.url, and must not change. */
     if (channel || (http && flag.len > 0)) {
         redirect(settings, http ? "url" : "channel", flag, out);
         endpoint.len = 0;

@@ -145,8 +145,7 @@
       WARN,                                                                    \
       "cluster.stale",                                                         \
       "A forgotten node or an old backup has joined, and drops the values "    \
-      "that were removed meanwhile. A node of an old release cannot do that, " \
-      "and the line's action says what to do then.")                           \
+      "that were removed meanwhile.")                                          \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \

@@ -76,8 +76,8 @@ int data_dir_check_hold(const char *dir, struct why *why)
                      RC_UNSUPPORTED,
                      "upgrade.hold: data_dir keeps the formats of a release "
                      "before 0.%d.0, which this release cannot write. Make a "
-                     "backup and remove upgrade.hold, or run 0.21.0 until you "
-                     "no longer need the way back",
+                     "backup and remove upgrade.hold, or stay with the "
+                     "previous release while you need the way back",
                      RELEASE_OLDEST);
     }
     registry_free(r);

@@ -3,8 +3,8 @@
  * "api", "user" and "channel" for a node that the entry has not reached yet.
  * "companion" is the channel of a second entry, which precedes that one.
  *
- * A part has "readers", unless its shard cannot count them or runs an older
- * release. A sum would then be too low, so the result has none either. */
+ * A part has "readers", unless its shard cannot count them.
+ * A sum would then be too low, so the result has none either. */
 #include "src/node/api/recheck_api.h"
 
 #include "base/cleanup.h"

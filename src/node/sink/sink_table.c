@@ -299,8 +299,7 @@ static void begin(struct sink *s)
     hand_back(s);
 }
 
-/* An older node does not remove these with the sink, and the node that ran the
- * sink may have written them just after the removal. */
+/* The node that ran the sink may have written these just after the removal. */
 static void remove_leftovers(const struct sink_record *r)
 {
     static const char *const kinds[] = {SINK_RECORD_LEDGER,
