@@ -168,7 +168,9 @@ int naming_add_project(const char *path,
         say_line("warning", "%s", why->text);
     }
     if (is_named || rc != 0) {
-        return is_named ? 0 : rc;
+        return is_named
+                   ? 0
+                   : why_wrap(why, rc, "correct samconfig, or use --stack");
     }
     if (config.stack_name == NULL && config.path[0] != '\0') {
         say_line("warning",

@@ -220,6 +220,7 @@ static int make_certificates(struct dev *dev,
         .until_s = now_s + SERVER_DAYS * DAY_S,
     };
     CLEANUP(certificate_done) struct certificate authority = {0};
+    char lock[FILE_PATH_BYTES_MAX];
     int rc;
 
     if (!is_wildcard(tls_host)) {
@@ -231,6 +232,11 @@ static int make_certificates(struct dev *dev,
     rc = make_authority(dev, &request, now_s, &authority, why);
     if (rc != 0) {
         return rc;
+    }
+    /* Clients of a node that runs in this directory trust the present one. */
+    if (file_join(dev->data_dir, "lock", lock, NULL) == 0 &&
+        file_is_locked(lock)) {
+        return 0;
     }
     dev->ca_replaced =
         certificate_outgrown(buffer_view(&authority.pem), &request);

@@ -211,13 +211,6 @@ static int run(const struct options *o)
     return status != 0 ? status : serve_run(&serve, ready, &r);
 }
 
-static bool is_locked(const char *path)
-{
-    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-    return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
-}
-
 static int run_env(const struct options *o)
 {
     CLEANUP(buffer_wipe) struct buffer text = {.cap = TEXT_BYTES_MAX};
@@ -225,7 +218,7 @@ static int run_env(const struct options *o)
     struct why why;
     int rc = find_dir(o, &r, &why);
 
-    for (unsigned waited_us = 0; rc == 0 && !is_locked(r.file);
+    for (unsigned waited_us = 0; rc == 0 && !file_is_locked(r.file);
          waited_us += LOOK_US) {
         if (waited_us >= WAIT_S * 1000000) {
             rc = why_set(&why,

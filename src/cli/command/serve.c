@@ -381,7 +381,8 @@ int serve_run(const struct options *o, serve_herald *herald, void *context)
                     s.options.dev.dir);
     }
     if ((s.options.settings.upgrade_hold &&
-         data_dir_check_hold(s.options.settings.server.log.dir, &why) != 0) ||
+         data_dir_check_hold(s.options.settings.server.log.dir, false, &why) !=
+             0) ||
         (serve_cluster_wanted(&s.options.settings) &&
          serve_cluster_read(&s.options.settings, &s.cluster, &why) != 0) ||
         serve(&s, &why) != 0) {

@@ -329,8 +329,8 @@ static int check_files(const struct settings *s, struct why *why)
     } else if (rc == 0) {
         rc = data_dir_check_alone(s->server.log.dir, why);
     }
-    if (rc == 0 && s->upgrade_hold) {
-        rc = data_dir_check_hold(s->server.log.dir, why);
+    if (rc == 0 && (s->upgrade_hold || serve_cluster_wanted(s))) {
+        rc = data_dir_check_hold(s->server.log.dir, !s->upgrade_hold, why);
     }
     if (rc == 0 && s->tls.listen.host[0] != 0) {
         rc = tls_context_new_server(&s->tls.context, &tls, why);

@@ -17,9 +17,10 @@ static void tell_stranger(const struct hub_event *event)
     if (event->end == LINK_END_VERSION) {
         logger_flood(LOGGER_FLOOD_VERSION,
                      1,
-                     "node=%016llx reason=\"%s\" action=\"upgrade the "
-                     "older nodes to the release before the newer one first, "
-                     "or stop all nodes and upgrade them together\"",
+                     "node=%016llx reason=\"%s\" action=\"run the same or "
+                     "consecutive releases: upgrade a cluster before 0.21.0 to "
+                     "0.21.0 first, or stop all nodes and upgrade them "
+                     "together\"",
                      (unsigned long long)event->node,
                      end_text(event->end));
     } else {

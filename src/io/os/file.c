@@ -18,6 +18,7 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -115,6 +116,13 @@ int file_read_text_fd(int fd,
         return why_wrap(why, rc, "'%s'", name);
     }
     return rc == RC_TOO_LARGE ? too_large(why, name, ret->cap) : rc;
+}
+
+bool file_is_locked(const char *path)
+{
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
 int file_read_text(const char *path, struct buffer *ret, struct why *why)

@@ -33,6 +33,9 @@
                                     struct buffer *ret,
                                     struct why *why);
 
+/* Whether a process has an exclusive flock() on the file. */
+bool file_is_locked(const char *path);
+
 /* Write a file of permissions `mode`, whatever the umask, in place of any older
  * one, and sync it and its directory. RC_NOT_FOUND (the directory), RC_DENIED,
  * RC_NO_SPACE, RC_IO, RC_TOO_LARGE (the path): the old file is there, or, if

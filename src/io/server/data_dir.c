@@ -63,25 +63,32 @@ static bool has_peers(const struct data_dir *d)
     return d->use == DATA_DIR_MEMBER && lists_peers(d->path);
 }
 
-int data_dir_check_hold(const char *dir, struct why *why)
+int data_dir_check_hold(const char *dir, bool by_peers, struct why *why)
 {
     struct registry *r = registry_new(0, (struct guard){0});
+    struct manifest own = {0};
     struct registry_file file;
     int rc = registry_file_open(&file, dir, r, why);
+    bool is_old =
+        rc == 0 && !rollout_can_hold(r) &&
+        data_dir_has(&(struct data_dir){.path = dir}, files[MANIFEST_LOG].name);
 
-    if (rc == 0 && !rollout_can_hold(r) &&
-        data_dir_has(&(struct data_dir){.path = dir},
-                     files[MANIFEST_LOG].name)) {
-        rc = why_set(why,
-                     RC_UNSUPPORTED,
-                     "upgrade.hold: data_dir keeps the formats of a release "
-                     "before 0.%d.0, which this release cannot write. Make a "
-                     "backup and remove upgrade.hold, or stay with the "
-                     "previous release while you need the way back",
-                     RELEASE_OLDEST);
+    if (is_old && by_peers) {
+        (void)registry_file_read(
+            file.path, "", registry_file_take_manifest, &own, NULL);
+        is_old = own.node != 0 && rollout_is_held_by_another(r, own.node);
     }
     registry_free(r);
-    return rc;
+    return !is_old ? rc
+                   : why_set(why,
+                             RC_UNSUPPORTED,
+                             "upgrade.hold%s keeps the formats of a release "
+                             "before 0.%d.0, which this release cannot write. "
+                             "Stay with the previous release while you need "
+                             "the way back; then remove upgrade.hold%s",
+                             by_peers ? " on another node" : "",
+                             RELEASE_OLDEST,
+                             by_peers ? " there, and reload that node" : "");
 }
 
 int data_dir_check_alone(const char *dir, struct why *why)

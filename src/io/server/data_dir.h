@@ -46,9 +46,13 @@ int data_dir_check(struct data_dir *d, struct log *log, struct why *why);
  */
 int data_dir_check_alone(const char *dir, struct why *why);
 
-/* For a node with upgrade.hold, before it writes anything. RC_UNSUPPORTED: it
- * cannot keep the way back. Other errors as registry_file_open(). */
-[[nodiscard]] int data_dir_check_hold(const char *dir, struct why *why);
+/* Whether this release can keep the way back for the node's own upgrade.hold,
+ * or with `by_peers` for one that another member has announced. A start checks
+ * only the former, because that member may be gone. RC_UNSUPPORTED: it cannot.
+ * Other errors as registry_file_open(). Nothing is written. */
+[[nodiscard]] int data_dir_check_hold(const char *dir,
+                                      bool by_peers,
+                                      struct why *why);
 
 bool data_dir_has(const struct data_dir *d, const char *name);
 

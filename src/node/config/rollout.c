@@ -157,17 +157,21 @@ bool rollout_next_member(struct registry *r, uint64_t *node)
     return registry_key_next(r, MEMBER_PREFIX, node);
 }
 
-static const char *state_name(struct registry *r)
+bool rollout_is_held_by_another(struct registry *r, uint64_t self)
 {
     bool held = false;
 
-    if (rollout_formats(r) == RELEASE_CURRENT) {
-        return "final";
-    }
     for (uint64_t node = 0; rollout_next_member(r, &node);) {
-        held |= holds(r, node);
+        held |= node != self && holds(r, node);
     }
-    return held ? "held" : "pending";
+    return held;
+}
+
+static const char *state_name(struct registry *r)
+{
+    return rollout_formats(r) == RELEASE_CURRENT ? "final"
+           : rollout_is_held_by_another(r, 0)    ? "held"
+                                                 : "pending";
 }
 
 static void write_nodes(struct registry *r,

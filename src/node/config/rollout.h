@@ -58,6 +58,7 @@ bool rollout_end_rollback(struct registry *r,
                           uint64_t node,
                           unsigned release);
 
+bool rollout_is_held_by_another(struct registry *r, uint64_t self);
 bool rollout_has_ended(struct registry *r, uint64_t node);
 bool rollout_agrees(struct registry *r, uint64_t node);
 

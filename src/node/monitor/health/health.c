@@ -307,7 +307,8 @@ static const char *unready_cause(struct bytes status)
         return "its disk is slow, hung or was recently full";
     }
     if (json_value_is(status, "version")) {
-        return "its peers run an incompatible release";
+        return "its peers run an incompatible release; see the manual's page "
+               "on upgrading";
     }
     return json_value_is(status, "javascript")
                ? "a namespace has JavaScript handlers, and weir-js is missing"

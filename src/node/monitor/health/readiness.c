@@ -14,7 +14,7 @@ struct readiness readiness_of(const struct shard *shard, bool publishes)
         return (struct readiness){
             "version",
             "This node cannot link with its peers, which run "
-            "an incompatible release: upgrade all nodes"};
+            "an incompatible release: see the manual's page on upgrading"};
     }
     if (readiness == SHARD_ALONE) {
         return (struct readiness){
