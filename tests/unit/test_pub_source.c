@@ -118,7 +118,13 @@ TAP_CASE(pub_source_reads_lines_as_windows_saves_them)
 
 TAP_CASE(pub_source_ends_at_utf16)
 {
-    read_all(file_of("\xff\xfex\0\n\0", 6));
+    static const char text[] = "\xff\xfex\0\n\0";
+    int ends[2];
+
+    tap_equal(pipe(ends), 0);
+    tap_equal(write(ends[1], text, sizeof(text) - 1), sizeof(text) - 1);
+    close(ends[1]);
+    read_all(ends[0]);
     tap_equal_text(bytes_text(taken), "");
     tap_check(source.failed);
     tap_equal(source.line, 1);
