@@ -16,10 +16,10 @@
 /* Whether `text` has a NUL byte, as UTF-16, UTF-32 and binary data do. */
 bool plain_text_has_nul(struct bytes text);
 
-/* Append `text` to `out`. A byte order
- * mark is dropped at the start of any line, because concatenating files leaves
- * one there. Line numbers do not change. Bytes that are not valid UTF-8 are
- * passed on: in a comment they are harmless, and only the parser can tell.
+/* Append `text` to `out`. A byte order mark is dropped at the start of any
+ * line, because concatenating files leaves one there. Line numbers do not
+ * change. Bytes that are not valid UTF-8 are passed on: in a comment they are
+ * harmless, and only the parser can tell.
  *
  * RC_UNSUPPORTED: a NUL byte; the message names the encodings that have one,
  * and quotes nothing. RC_TOO_LARGE, without a message: `out` is full.

@@ -432,7 +432,8 @@ TAP_CASE(a_removal_takes_all_pieces_of_a_namespace_with_several_specs)
     char key[2 * REGISTRY_KEY_BYTES_MAX];
 
     memset(spec, ' ', sizeof(spec));
-    memcpy(spec, "{}", 2);
+    spec[0] = '{';
+    spec[1] = '}';
     resource_put(&r, &kept);
     buffer_blob(&kept, r.spec);
     buffer_blob(&whole, buffer_view(&kept));

@@ -230,6 +230,7 @@ static struct backend_pool *new_pool(struct backend_pools *all)
     curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, on_timeout_change);
     curl_multi_setopt(multi, CURLMOPT_TIMERDATA, pool);
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_KEPT_MAX);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange) */
     curl_multi_setopt(multi, MULTI_QUICK_EXIT, 1L);
     return pool;
 }

@@ -68,9 +68,8 @@ int data_dir_check_hold(const char *dir, bool by_peers, struct why *why)
     struct registry *r = registry_new(0, (struct guard){0});
     struct manifest own = {0};
     struct registry_file file;
-    int rc = registry_file_open(&file, dir, r, why);
     bool is_old =
-        rc == 0 && !rollout_can_hold(r) &&
+        registry_file_open(&file, dir, r, NULL) == 0 && !rollout_can_hold(r) &&
         data_dir_has(&(struct data_dir){.path = dir}, files[MANIFEST_LOG].name);
 
     if (is_old && by_peers) {
@@ -79,7 +78,7 @@ int data_dir_check_hold(const char *dir, bool by_peers, struct why *why)
         is_old = own.node != 0 && rollout_is_held_by_another(r, own.node);
     }
     registry_free(r);
-    return !is_old ? rc
+    return !is_old ? 0
                    : why_set(why,
                              RC_UNSUPPORTED,
                              "upgrade.hold%s keeps the formats of a release "

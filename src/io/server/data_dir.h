@@ -49,7 +49,8 @@ int data_dir_check_alone(const char *dir, struct why *why);
 /* Whether this release can keep the way back for the node's own upgrade.hold,
  * or with `by_peers` for one that another member has announced. A start checks
  * only the former, because that member may be gone. RC_UNSUPPORTED: it cannot.
- * Other errors as registry_file_open(). Nothing is written. */
+ * Nothing is written, and data_dir_check() reports a registry that is
+ * unreadable. */
 [[nodiscard]] int data_dir_check_hold(const char *dir,
                                       bool by_peers,
                                       struct why *why);
