@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A scratch directory for programs in Go, Java, PHP and Ruby. It uses the
-tools on PATH, holds their caches, and downloads nothing."""
+tools on PATH, holds their caches except Go's, and downloads nothing."""
 import contextlib
 import json
 import os
@@ -20,6 +20,8 @@ EXAMPLES = {example.name: example for example in examples(
     "curl weir.go Weir.java weir.php weir.rb generate main.go")}
 JAVA = ("java -XX:-UsePerfData -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "
         '-Djava.io.tmpdir="$TMPDIR"')
+# contrib/setup compiles the standard library there, which takes half a minute.
+GO_CACHE = TOP / "b/tools/go-cache"
 GSON = "/usr/share/java/gson.jar"
 # The manual's file, its driver, their tools, and the command that runs them.
 LANGUAGES = {
@@ -52,7 +54,7 @@ class Workspace(Place):
             **{name: value for name, value in self.environment.items()
                if name == "PATH" or name.startswith("WEIR_")},
             "HOME": str(home), "TMPDIR": str(home), "GOPROXY": "off",
-            "GOFLAGS": "-buildvcs=false"}
+            "GOFLAGS": "-buildvcs=false", "GOCACHE": str(GO_CACHE)}
         shutil.copy(TOP / "tests/e2e/languages" / program, self.path)
 
     def shell(self, command):
