@@ -25,6 +25,7 @@ NODE = Toolchain("Node.js", "26", ("node", "--version"))
 JAVA = Toolchain("Java", "25", ("java", "-XX:-UsePerfData", "--version"))
 COMMANDS = {
     "node": NODE, "npm": NODE, "npx": NODE, "java": JAVA, "javac": JAVA,
+    "keytool": JAVA,
     "python3": Toolchain("Python", "3.15", ("python3", "--version")),
     "go": Toolchain("Go", "1.27", ("go", "version")),
     "mvn": Toolchain("Maven", "3.10", ("mvn", "--version")),
